@@ -1,9 +1,10 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { BRAKES_KEY } from '../../../src/modules/emergency/state-keys.ts';
+import { asEngagedBy, checkMayEngage } from '../../../src/modules/emergency/team-brakes.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
-import { freshNonce, identityOf } from '../core/chain/identity.ts';
+import { freshNonce, identityOf, signerOf, type Signing } from '../core/chain/identity.ts';
 import { clusterNameOf, durationOption, withSession } from '../core/chain/session.ts';
-import { readDocument } from '../../../src/review/chain/state-documents.ts';
+import { evaluateOnState, readDocument } from '../../../src/review/chain/state-documents.ts';
 import { submitAndPrint } from '../core/chain/submit-and-print.ts';
 import { scopesOf, scopeText } from '../../../src/review/cluster/scope.ts';
 import { versionOf } from '../../../src/review/configuration/comparison.ts';
@@ -11,6 +12,7 @@ import { proposeConfig } from '../core/config/propose-config.ts';
 import { humanDuration } from '../../../src/text/durations.ts';
 import type { SigningOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
+import { signerBeforePassphrase } from '../core/proposals/who-votes.ts';
 import { confirm } from '../core/terminal/confirm.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 import { usageError } from '../../../src/errors/usage-error.ts';
@@ -26,7 +28,7 @@ export interface BrakeOptions extends SigningOptions {
   readonly for?: string;
 }
 
-/** Stops changes that the committee has approved. It needs no vote, and ends by itself. */
+/** Stops changes, even approved ones. It needs no vote, and ends by itself. */
 export async function brake(terminal: Terminal, words: readonly string[], options: BrakeOptions): Promise<void> {
   const match = scopesOf(words, options.namespace);
   const forMs = durationOption('--for', options.for, hourMs);
@@ -36,15 +38,24 @@ export async function brake(terminal: Terminal, words: readonly string[], option
     );
   const reason = reasonOf(options);
   await withSession(terminal, options, async (session) => {
-    const identity = await identityOf(session, options);
     const clusters = options.allClusters === true ? ['*'] : [await clusterNameOf(session)];
+    const checkedReach = (signer: Signing) =>
+      evaluateOnState(session.reader, (docs) => {
+        const reach = asEngagedBy(docs, signerOf(signer), { clusters, match });
+        checkMayEngage(docs, signerOf(signer), reach);
+        return reach;
+      });
+    const presumed = await signerBeforePassphrase(session, options);
+    if (presumed !== undefined) await checkedReach(presumed);
+    const identity = await identityOf(session, options);
+    const reach = await checkedReach(identity);
     const who = `${identity.org}/${identity.member.name}`;
     const where = options.allClusters === true ? 'all clusters' : `cluster ${clusters.join()}`;
     const what = `approved changes of ${scopeText(match)} on ${where} for ${humanDuration(forMs)}`;
     if (options.dryRun === true)
       return printOutcome(terminal, options, 'brake', `would stop ${what} as ${who} (dry run)`);
     await confirm(terminal, options, `stop ${what} as ${who}`);
-    const content = { kind: 'brake', nonce: freshNonce(), clusters, match, reason, forMs } as const;
+    const content = { kind: 'brake', nonce: freshNonce(), ...reach, reason, forMs } as const;
     await submitAndPrint(session, identity, options, content, `brake/${identity.org}`, 'engaged');
   });
 }
@@ -83,15 +94,18 @@ export function proposeBrake(terminal: Terminal, words: readonly string[], optio
   if (release !== undefined && options.for !== undefined)
     throw usageError('--for works with --extend, but not with --release');
   const moreMs = durationOption('--for', options.for, hourMs);
-  return proposeConfig(terminal, options, async (session): Promise<readonly ConfigChange[]> => {
+  return proposeConfig(terminal, options, async (session, identity): Promise<readonly ConfigChange[]> => {
     const { reader } = session;
     const nowMs = terminal.nowMs();
     const named = ((await readDocument(reader, BRAKES_KEY)) ?? []).filter(
-      ({ org, member }) => [org, `${org}/${member}`].includes(name) || plainly(terminal, `${org}/${member}`) === name,
+      ({ org, member, team }) =>
+        [org, `${org}/${member}`, team].includes(name) || plainly(terminal, `${org}/${member}`) === name,
     );
     const id = named.length === 0 ? brakeNumber(name) : undefined;
     if (id !== undefined)
-      return [await movePlannedBrake(session, id, { until, moreMs: extend === undefined ? undefined : moreMs })];
+      return [
+        await movePlannedBrake(session, identity, id, { until, moreMs: extend === undefined ? undefined : moreMs }),
+      ];
     if (until !== undefined)
       throw usageError('--until works only for a planned brake; specify that brake by its number');
     const engaged = named.filter(({ untilMs }) => nowMs < untilMs);

@@ -2,10 +2,12 @@ import { ChainError } from '../../../src/errors/chain-error.ts';
 import { parseDuration } from '../../../src/files/duration.ts';
 import { timesProblem } from '../../../src/modules/emergency/planned-brake.ts';
 import { PLANNED_BRAKES_KEY } from '../../../src/modules/emergency/state-keys.ts';
+import { asPlannedBy } from '../../../src/modules/emergency/team-brakes.ts';
 import type { Scope } from '../../../src/modules/emergency/types.ts';
-import type { ConfigChange } from '../../../src/types/config-change.ts';
+import type { ConfigChange, ConfigChanges } from '../../../src/types/config-change.ts';
+import { signerOf, type Identity } from '../core/chain/identity.ts';
 import { clusterNameOf, durationOption, type Session } from '../core/chain/session.ts';
-import { readDocument } from '../../../src/review/chain/state-documents.ts';
+import { evaluateOnState, readDocument } from '../../../src/review/chain/state-documents.ts';
 import { proposeConfig } from '../core/config/propose-config.ts';
 import type { SigningOptions } from '../core/output/options.ts';
 import { brakeTime } from '../../../src/review/context/planned-brakes.ts';
@@ -53,17 +55,23 @@ export function planBrake(
     until === undefined ? fromMs + durationOption('--for', options.for, 0) : momentOf('--until', until, fromMs);
   checkTimes(fromMs, untilMs, nowMs);
   const plan = { type: 'brake-plan', match, reason: reason(), fromMs, untilMs } as const;
-  return proposeConfig(terminal, options, async (session) => [
-    { ...plan, clusters: options.allClusters === true ? ['*'] : [await clusterNameOf(session)] },
-  ]);
+  return proposeConfig(terminal, options, async (session, identity) => {
+    const clusters = options.allClusters === true ? ['*'] : [await clusterNameOf(session)];
+    return [await withTeam(session, identity, { ...plan, clusters })];
+  });
 }
+
+const withTeam = ({ reader }: Session, identity: Identity, plan: ConfigChanges['brake-plan']): Promise<ConfigChange> =>
+  evaluateOnState(reader, (docs) => asPlannedBy(docs, signerOf(identity), plan));
 
 /** Ends a planned brake, now or at `until`. With `moreMs`, plans another one that follows it. Throws GOVERNANCE_BRAKE_UNKNOWN, CLI_USAGE. */
 export async function movePlannedBrake(
-  { reader, terminal }: Session,
+  session: Session,
+  identity: Identity,
   id: number,
   { until, moreMs }: { readonly until: string | undefined; readonly moreMs: number | undefined },
 ): Promise<ConfigChange> {
+  const { reader, terminal } = session;
   const brake = (await readDocument(reader, PLANNED_BRAKES_KEY))?.find((one) => one.id === id);
   if (brake === undefined) throw new ChainError('GOVERNANCE_BRAKE_UNKNOWN', { brake: id });
   const { clusters, match, reason, sinceMs, untilMs: endMs } = brake;
@@ -71,7 +79,7 @@ export async function movePlannedBrake(
   if (moreMs !== undefined) {
     const untilMs = until === undefined ? endMs + moreMs : momentOf('--until', until, endMs);
     checkTimes(endMs, untilMs, nowMs);
-    return { type: 'brake-plan', clusters, match, reason, fromMs: endMs, untilMs };
+    return withTeam(session, identity, { type: 'brake-plan', clusters, match, reason, fromMs: endMs, untilMs });
   }
   if (until === undefined) return { type: 'brake-end', brake: id, untilMs: 0 };
   const beginMs = Math.max(nowMs, sinceMs);

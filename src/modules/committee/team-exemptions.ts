@@ -1,12 +1,13 @@
 /** The exemptions that a team gives in its own namespaces. The committee decides on whatever lets a person act alone. */
+import type { ReadDocuments } from '../../execution/documents.ts';
 import type { ChainView, Deciders } from '../../execution/execution.ts';
 import { policyKey } from '../../execution/state-keys.ts';
 import { accountOf } from '../../governance/accounts.ts';
-import { onlyRemovesUsers, type ExemptionChange } from '../../governance/exemptions.ts';
+import { onlyRemovesUsers } from '../../governance/exemptions.ts';
 import { partsOf } from '../../governance/match.ts';
 import { matchesAnyGlob, matchesGlob } from '../../governance/pattern.ts';
 import { parseExemptions } from '../../governance/policy-parse.ts';
-import type { PolicySpec, Selector } from '../../governance/policy.ts';
+import type { Selector } from '../../governance/policy.ts';
 import { HELM_RELEASE, RBAC_GROUP, TOKEN_SECRET } from '../../governance/rights.ts';
 import { ownedNamespaces } from '../../governance/teams/owners.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
@@ -26,15 +27,17 @@ const BEYOND_OBJECTS = [
 
 export function exemptionDeciders({ docs }: ChainView, change: ConfigChanges['exemption-put']): Deciders {
   const policy = docs.get(policyKey(change.policy));
-  if (policy === undefined || ownedNamespaces(policy.spec).length === 0) return 'committee';
-  return beyondTeam(policy.spec, parseExemptions(change, SINCE_VERSION.teams)) === undefined ? [policy] : 'committee';
+  return policy === undefined || beyondTeam(docs, change) !== undefined ? 'committee' : [policy];
 }
 
-/** Why the owner of this policy cannot decide on the change. Undefined if it can. */
-export function beyondTeam(spec: PolicySpec, change: ExemptionChange): string | undefined {
-  if (onlyRemovesUsers(change)) return undefined;
-  const own = ownedNamespaces(spec);
-  return change.added.map((entry) => entryProblem(entry, own)).find((problem) => problem !== undefined);
+/** Why no team can decide on the change. Undefined if the owner of its policy can. */
+export function beyondTeam(docs: ReadDocuments, change: ConfigChanges['exemption-put']): string | undefined {
+  const spec = docs.get(policyKey(change.policy))?.spec;
+  const own = spec === undefined ? [] : ownedNamespaces(spec);
+  if (own.length === 0) return `no team owns policy ${change.policy}`;
+  const exemptions = parseExemptions(change, SINCE_VERSION.teams);
+  if (onlyRemovesUsers(exemptions)) return undefined;
+  return exemptions.added.map((entry) => entryProblem(entry, own)).find((problem) => problem !== undefined);
 }
 
 function entryProblem(entry: Selector, own: readonly string[]): string | undefined {

@@ -39,8 +39,20 @@ function policiesOfOneTeam(docs: ReadDocuments, brake: Reach): readonly Policy[]
 }
 
 /** The team that owns everything that this brake reaches. */
-export const soleOwnerOf = (docs: ReadDocuments, brake: Reach): string | undefined =>
+const soleOwnerOf = (docs: ReadDocuments, brake: Reach): string | undefined =>
   policiesOfOneTeam(docs, brake)[0]?.spec.owner;
+
+/** A member of the team engages the team's own brake. The brake of anybody else is the committee's to end. */
+export function asEngagedBy(docs: ReadDocuments, person: Person, brake: Reach): Reach {
+  const team = soleOwnerOf(docs, brake);
+  return team !== undefined && actsForTeam(docs, person, team) ? { ...brake, team } : brake;
+}
+
+/** The team votes on a plan within its namespaces, unless it comes from the committee. */
+export function asPlannedBy<Plan extends Reach>(docs: ReadDocuments, person: Person, plan: Plan): Plan {
+  const team = soleOwnerOf(docs, plan);
+  return team === undefined || speaksOnlyForCommittee(docs, person, team) ? plan : { ...plan, team };
+}
 
 /** The team whose brake it is, for as long as it owns all that the brake reaches. Otherwise the committee. */
 export function brakeDeciders(docs: ReadDocuments, brake: Reach | undefined): Deciders {

@@ -7,6 +7,7 @@ import { hasCommittee } from '../../governance/electors.ts';
 import { governsObject } from '../../governance/governed-object.ts';
 import { ownerOf } from '../../governance/teams/owners.ts';
 import { idOf, namesPeople, personOf } from '../../governance/teams/roster.ts';
+import { FINDING_OBJECTS_MAX } from '../../schema/limits.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
 import { actsForTeam } from '../committee/teams.ts';
 import { possibleRepairers } from './repairers.ts';
@@ -15,7 +16,9 @@ import type { Finding } from './types.ts';
 
 /** Only a complete list of objects in namespaces can be left to others than the committee. */
 export function decidersOfObjects(docs: ReadDocuments, { cluster, kind, objects, reports }: Finding): Deciders {
-  const isComplete = objects.length > 0 && reports.every(({ objectCount }) => objectCount <= objects.length);
+  // Once a full list is ratified, observers also accept the deletions that it had no room for.
+  const hasRoom = objects.length > 0 && objects.length < FINDING_OBJECTS_MAX;
+  const isComplete = hasRoom && reports.every(({ objectCount }) => objectCount <= objects.length);
   if (kind !== 'unattributed' || !isComplete || objects.some(({ namespace }) => namespace === '')) return 'committee';
   const policies = readPolicies(docs);
   // A ratified object counts as approved under each of these.

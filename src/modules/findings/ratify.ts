@@ -43,7 +43,13 @@ export function ratifyFinding(
       `ratifying ${title} would also accept the objects that finding/${earlier.id} had no room to list: resolve or ratify that one first`,
     );
   const vote = x.appVersion < SINCE_VERSION.rights ? {} : { proposal };
-  saveFinding(x, { ...finding, ...vote, state: 'RATIFIED', closedMs: x.timeMs });
+  saveFinding(x, {
+    ...finding,
+    ...vote,
+    ...(!acceptsOlder && { onlyListed: true }),
+    state: 'RATIFIED',
+    closedMs: x.timeMs,
+  });
   // A finding that too few organisations have confirmed changes nothing else.
   if (finding.state !== 'CONFIRMED') return;
   if (facts.kind === 'unattributed') {

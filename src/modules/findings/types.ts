@@ -160,6 +160,8 @@ export interface Finding {
   readonly snapshots?: readonly ListedSnapshot[];
   /** The proposal that ratified it, from version 10 on; null otherwise. */
   readonly proposal: number | null;
+  /** Set if its ratification has accepted only the listed objects, and no older versions of others. From version 12 on. */
+  readonly onlyListed?: true;
 }
 
 /** The facts on which min(f+1, observers) organisations agree. A ratification accepts these. */

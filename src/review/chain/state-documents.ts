@@ -62,8 +62,13 @@ export async function evaluateOnState<T>(
       if (!known.has(key)) missing.add(key);
       return known.get(key) as D | undefined;
     };
-    const outcome = rule({ get });
-    if (missing.size === 0) return outcome;
+    try {
+      const outcome = rule({ get });
+      if (missing.size === 0) return outcome;
+    } catch (error) {
+      // A rule may fail only because it has not been given all of its documents yet.
+      if (missing.size === 0) throw error;
+    }
     const { values } = await reader.state([...missing]);
     for (const key of missing) known.set(key, documentOf(values, key));
   }

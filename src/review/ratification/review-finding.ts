@@ -3,11 +3,13 @@ import { counted } from '../../codec/english.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { observersNeeded } from '../../execution/active-config.ts';
 import { clusterKey, KEY } from '../../execution/state-keys.ts';
+import { decidersOfObjects } from '../../modules/findings/deciders.ts';
 import { factsHash, factsOf } from '../../modules/findings/finding-facts.ts';
 import { findingKey } from '../../modules/findings/state-keys.ts';
 import type { FindingFacts } from '../../modules/findings/types.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
 import { FINDING_OBJECTS_MAX } from '../../schema/limits.ts';
+import { evaluateOnState } from '../chain/state-documents.ts';
 import {
   uncheckedIf,
   when,
@@ -40,12 +42,16 @@ export async function reviewFinding(
   const validators = (await context.document(KEY.validators)) ?? [];
   const facts = factsOf(finding, cluster.observers, observersNeeded(validators.length, cluster));
   const isSame = factsHash(nativeBackend.sha256, facts) === replaces;
+  const onlyListed = isOpenFinding(finding)
+    ? await evaluateOnState(context.sources.reader, (docs) => decidersOfObjects(docs, finding) !== 'committee')
+    : finding.onlyListed;
+  const accepted = acceptedFacts(facts, onlyListed);
   const since = `${subject} has changed since this was proposed; its current state is shown below`;
   const review = {
     warnings: context.isPending
       ? when(!isSame || !isOpenFinding(finding), staleWarning(subject))
       : when(!isSame, since),
-    weakenings: findingWeakenings(isSame && finding.confirmedMs !== null ? facts : undefined),
+    weakenings: findingWeakenings(isSame && finding.confirmedMs !== null ? accepted : undefined),
     diff: marked(' ', findingLines(describeFinding(finding))),
   };
   if (finding.kind !== 'unattributed' || facts.objects.length === 0) return review;
@@ -64,7 +70,7 @@ export async function reviewFinding(
   const { objects, unchecked } = await reviewSteps(context, steps);
   return {
     ...review,
-    ...(!isCut && { weakenings: acceptedWith({ ...facts, objectCount: count }) }),
+    ...(!isCut && { weakenings: acceptedWith({ ...accepted, objectCount: count }) }),
     unchecked: [
       ...uncheckedIf(isCut, 'later-writes', cut),
       ...uncheckedIf(unconfirmed > 0, 'unconfirmed-writes', unshown),
@@ -86,6 +92,10 @@ function reviewVersion({ place, resourceVersion, before = null, after }: FoundSt
   const rows = after === undefined || (before ?? after) === null ? [] : diffOf(bodyBetween(before, after));
   return { index: null, title: `${objectName(place)} at resourceVersion ${resourceVersion}`, rows };
 }
+
+/** Only a vote of the committee accepts older versions that the finding does not list. */
+export const acceptedFacts = (facts: FindingFacts, onlyListed = false): FindingFacts =>
+  onlyListed ? { ...facts, throughVersion: '' } : facts;
 
 /** `facts`: of a confirmed finding. */
 export function findingWeakenings(facts: FindingFacts | undefined): readonly string[] {

@@ -49,7 +49,7 @@ import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import { reviewTickets } from '../../../../src/review/configuration/emergencies/review-emergency.ts';
 import { EFFECTS_OF_MOVE } from '../../../../src/review/configuration/others/review-engine.ts';
 import { exemptionWeakenings } from '../../../../src/review/configuration/policies/review-exemption.ts';
-import { findingWeakenings } from '../../../../src/review/ratification/review-finding.ts';
+import { acceptedFacts, findingWeakenings } from '../../../../src/review/ratification/review-finding.ts';
 import { hookWeakenings } from '../../../../src/review/configuration/clusters/review-hook.ts';
 import { tariffWeakenings } from '../../../../src/review/configuration/others/review-tariff.ts';
 import { configPolicyWeakenings, paramsWeakenings } from '../../../../src/review/configuration/others/review-params.ts';
@@ -294,7 +294,7 @@ export class Configuration implements Voters {
         const finding = this.#findings.find(({ cluster, id }) => cluster === change.cluster && id === change.finding);
         const { observers, needed } = this.observersAt(change.cluster, timeMs);
         const isConfirmed = finding !== undefined && finding.confirmedMs !== null;
-        const facts = isConfirmed ? factsOf(finding, observers, needed) : undefined;
+        const facts = isConfirmed ? acceptedFacts(factsOf(finding, observers, needed), finding.onlyListed) : undefined;
         // Observers count what was wrong at one moment, or each write. The report lists each object once.
         const isWhole = facts !== undefined && facts.objects.length > 0 && facts.objects.length < FINDING_OBJECTS_MAX;
         const counted = isWhole ? { ...facts, objectCount: new Set(facts.objects.map(objectKeyOf)).size } : facts;

@@ -22,6 +22,7 @@ import { closeAccess } from '../../emergency/close-access.ts';
 import { isSamePerson, countsOnlySignatures } from '../../../../src/governance/author.ts';
 import { awaitsReason, missingReason, lackingBeforePassphrase } from './give-reason.ts';
 import { matchingReason } from '../../core/proposals/required-reason.ts';
+import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
 import { checkReasonIsOpen } from '../../../../src/modules/proposals/claim.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { tell } from '../../core/terminal/tell.ts';
@@ -29,9 +30,10 @@ import { sourcesOf } from '../../core/proposals/sources.ts';
 import { buildReview } from '../../../../src/review/build-review.ts';
 import { noteLines, reviewLines } from '../../../../src/review/terminal/review.ts';
 import { frozenRefusal, roleRefusal, signerBeforePassphrase } from '../../core/proposals/who-votes.ts';
-import { isOnRoster } from '../../../../src/governance/teams/roster.ts';
-import { isInCommittee } from '../../../../src/governance/electors.ts';
-import { organisations } from '../../../../src/review/chain/state-documents.ts';
+import { closingProblem } from '../../../../src/modules/access/access.ts';
+import { accessKey } from '../../../../src/modules/access/state-keys.ts';
+import { outsiderProblem } from '../../../../src/modules/committee/outsiders.ts';
+import { evaluateOnState } from '../../../../src/review/chain/state-documents.ts';
 
 export interface ClaimOptions extends SigningOptions, PagerOptions {
   /** Shows every diff, however many there are. */
@@ -66,13 +68,10 @@ async function checkClaimant(session: Session, signer: Signing, id: number, opti
   if (refusal !== undefined) throw refusal;
   const [loaded] = options.withdraw === true ? [] : await loadProposals(session.reader, [id], false);
   if (loaded === undefined) return;
-  const { requirements, requester, roster } = loaded.proposal;
-  const person = signerOf(signer);
-  const teams = [...new Set(requirements.flatMap(({ team }) => team ?? []))];
-  const isInside = isSamePerson(requester, person) || isOnRoster(roster, person);
-  if (teams.length === 0 || isInside || isInCommittee(await organisations(session), person)) return;
-  const reason = `it belongs to team ${teams.join(' and team ')}, and ${person.member} is neither in that team nor in the committee`;
-  throw new ChainError('GOVERNANCE_CLAIM_NOT_POSSIBLE', { proposal: id, reason });
+  const reason = await evaluateOnState(session.reader, (docs) =>
+    outsiderProblem(docs, loaded.proposal, signerOf(signer)),
+  );
+  if (reason !== undefined) throw new ChainError('GOVERNANCE_CLAIM_NOT_POSSIBLE', { proposal: id, reason });
 }
 
 async function claimOne(session: Session, identity: Identity, id: number, options: ClaimOptions): Promise<void> {
@@ -131,8 +130,11 @@ async function reasonOfClaim(
 export async function withdraw(terminal: Terminal, word: string, options: SigningOptions): Promise<void> {
   const id = Number(proposalNumber(word));
   await withSession(terminal, options, async (session) => {
+    const presumed = await signerBeforePassphrase(session, options);
+    if (presumed !== undefined) await checkWithdrawer(session, presumed, id);
     const identity = await identityOf(session, options);
     const { proposal } = await loadProposal(session.reader, id);
+    await checkWithdrawer(session, identity, id);
     if (proposal.state === 'EXECUTED' && grantOf(proposal) !== undefined)
       return closeAccess(session, identity, id, options);
     // The chain would refuse a second withdrawal only as a repeated transaction, which does not explain the problem.
@@ -166,6 +168,17 @@ export async function withdraw(terminal: Terminal, word: string, options: Signin
     const content = { kind: 'withdrawal', proposal: id } as const;
     await submitAndPrint(session, identity, options, content, `proposal/${id}`, 'withdrawn');
     await followProposal(session, proposal);
+  });
+}
+
+/** Throws what the chain would say to a member who has no say on this proposal, or on its access. */
+function checkWithdrawer({ reader }: Session, signer: Signing, id: number): Promise<void> {
+  return evaluateOnState(reader, (docs) => {
+    const [proposal, access] = [docs.get(proposalKey(id)), docs.get(accessKey(id))];
+    const closing = access && access.end === undefined && closingProblem(docs, access, signerOf(signer));
+    if (closing) throw new ChainError('GOVERNANCE_ACCESS_REFUSED', { reason: closing });
+    const reason = proposal?.origin === 'refusal' && outsiderProblem(docs, proposal, signerOf(signer));
+    if (reason) throw new ChainError('GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE', { proposal: id, reason });
   });
 }
 

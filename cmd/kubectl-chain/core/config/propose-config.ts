@@ -22,8 +22,8 @@ import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import { sourcesOf } from '../proposals/sources.ts';
 import { buildReview } from '../../../../src/review/build-review.ts';
 import { noteLines, reviewLines } from '../../../../src/review/terminal/review.ts';
-import { isInCommittee } from '../../../../src/governance/electors.ts';
-import { organisations } from '../../../../src/review/chain/state-documents.ts';
+import { evaluateOnState } from '../../../../src/review/chain/state-documents.ts';
+import { whoDecides } from './who-decides.ts';
 
 export interface FileOptions extends SigningOptions {
   readonly filename?: readonly string[];
@@ -62,7 +62,10 @@ export async function submitConfig(
   if (config.length === 0) throw new ChainError('CLI_NOTHING', { what: 'the chain already has this configuration' });
   const review = await buildReview(sourcesOf(session, identity), { config }, { isFull: options.full });
   await printPaged(terminal, options, 'stderr', paintDiff(terminal, reviewLines(review)));
-  tell(terminal, ...noteLines(review, terminal.rows));
+  const { notes, mayCount } = await evaluateOnState(session.reader, (docs) =>
+    whoDecides(docs, config, signerOf(identity)),
+  );
+  tell(terminal, ...noteLines(review, terminal.rows), ...notes);
   const { org, member } = identity;
   const what = counted(config.length, 'configuration change');
   if (options.dryRun === true) {
@@ -79,8 +82,6 @@ export async function submitConfig(
   const question = `propose ${what} as ${signerName(identity)}${also}${widens ? ', and extend the gate to it' : ''}`;
   const offersVote = options.offersVote !== false;
   if (!offersVote) await confirm(terminal, options, question);
-  // Only the chain knows whether a team decides instead of the committee.
-  const mayCount = isInCommittee(await organisations(session), signerOf(identity));
   const wish = offersVote ? await confirmWithVote(terminal, options, identity, question, mayCount) : 'no';
   const { index, result } = await signAndSubmit(
     session,

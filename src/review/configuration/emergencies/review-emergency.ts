@@ -15,9 +15,9 @@ export async function reviewBrake(context: ReviewContext, change: ChangeOf<'brak
       diff: yamlDiff(undefined, { until }),
     };
   }
-  const { member, clusters, match, reason, sinceMs } = brake;
+  const { member, team, clusters, match, reason, sinceMs } = brake;
   const stops = `${scopeText(match)} on ${clusters.join(', ')}`;
-  const facts = { by: `${org}/${member}`, reason, since: dateOf(sinceMs), stops };
+  const facts = { by: `${org}/${member}`, ...(team !== undefined && { team }), reason, since: dateOf(sinceMs), stops };
   return {
     weakenings: when(untilMs < brake.untilMs, `the brake ends early: changes of ${stops} are admitted again`),
     diff: yamlDiff({ ...facts, until: dateOf(brake.untilMs) }, { ...facts, until }),

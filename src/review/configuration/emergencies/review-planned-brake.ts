@@ -24,6 +24,7 @@ export const stoppedText = ({ match, clusters }: Pick<PlannedBrake, 'match' | 'c
 const factLines = (brake: Omit<PlannedBrake, 'id'>): readonly string[] =>
   [
     { stops: `new changes of ${stoppedText(brake)}` },
+    ...(brake.team === undefined ? [] : [{ team: brake.team }]),
     { from: bothTimes(brake.sinceMs) },
     { until: bothTimes(brake.untilMs) },
     { length: exactDuration(Math.max(0, brake.untilMs - brake.sinceMs)) },

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { factsHash, factsOf } from '../../../../src/modules/findings/finding-facts.ts';
 import type { FindingPayload } from '../../../../src/modules/findings/types.ts';
+import { FINDING_OBJECTS_MAX } from '../../../../src/schema/limits.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { CLUSTER, hashOf, sha256, type TestChain } from '../../state-machine/test-chain.ts';
@@ -17,7 +18,7 @@ function ratification(
   namespaces: readonly string[],
   more: Partial<FindingPayload> = {},
 ): ConfigChange {
-  const objects = namespaces.map((namespace) => found(`of-${namespace}`, { namespace }));
+  const objects = namespaces.map((namespace, i) => found(`object-${i}`, { namespace }));
   const report = { subject: 'objects', objects, objectCount: objects.length, throughVersion: '90', ...more };
   expect(chain.verdict(findingBy('alpha', { finding: 'unattributed', ...report }))).toBe('DONE OK');
   const replaces = factsHash(sha256, factsOf(findingAt(chain, 1)!, [ALPHA], 1));
@@ -37,6 +38,7 @@ test.each<[string, readonly string[], Partial<FindingPayload>, readonly string[]
   ["in a team's namespace and another", ['pay', 'tools'], {}, ['committee']],
   ['without a namespace', [''], {}, ['committee']],
   ['that lists only some of its objects', ['pay'], { objectCount: 2 }, ['committee']],
+  ['whose list is full', Array<string>(FINDING_OBJECTS_MAX).fill('pay'), {}, ['committee']],
   ['without objects', [], {}, ['committee']],
   ['of another kind', ['pay'], { finding: 'impersonation' }, ['committee']],
 ])('who ratifies a finding %s', (_what, namespaces, more, deciders) => {
