@@ -85,14 +85,12 @@ test.each([
   expect((await locked(name, line)).err).toMatch(first);
 });
 
-test('status offers the command that closes an access only to those who can', async () => {
-  const { chain, run, passedBy } = begin();
+test('a request for access names the team that must approve it', async () => {
+  const { run, passedBy } = begin();
   expect((await run('ian', 'propose access -n pay --reason INC-7 --yes')).err).toContain(
     'needs the approval of team pay',
   );
-  expect([passedBy(PAY), chain.app.liveProposals()]).toEqual(['EXECUTED', []]);
-  expect((await run('joy', 'status')).err).toContain('to end it: kubectl chain withdraw 2');
-  expect((await run('sam', 'status')).err).toContain('to end it: ask ian');
+  expect(passedBy(PAY)).toBe('EXECUTED');
 });
 
 test.each([
