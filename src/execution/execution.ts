@@ -5,7 +5,7 @@ import type { ExecutedBlock } from '../ports/application.ts';
 import type { Person } from '../governance/author.ts';
 import type { Policy } from '../governance/policy.ts';
 import type { ChainError } from '../errors/chain-error.ts';
-import type { Proposal } from '../modules/proposals/types.ts';
+import type { Proposal, Requirement } from '../modules/proposals/types.ts';
 import type { Leaf } from '../types/leaf.ts';
 import type { TxResult } from '../types/transaction.ts';
 import type { DecodedTransaction } from '../ledger/transaction.ts';
@@ -51,6 +51,8 @@ export interface ConfigKind<C> {
   readonly voters: 'all' | { readonly except: (x: Execution, change: C) => readonly OrgId[] };
   /** Absent: the committee. */
   readonly decidedBy?: (x: ChainView, change: C, proposer: Person) => Deciders;
+  /** For a kind that is alone in its proposal: all its requirements, in place of those that the other rules give. */
+  readonly requirements?: (x: Execution, change: C) => readonly Requirement[];
   /** Organisations whose yes it needs besides the usual votes, because it can cost them money. */
   readonly requiredOrgs: 'none' | ((x: Execution, change: C) => readonly OrgId[]);
   /** For a ratification: the member (`ORG/NAME`) whose own acts it judges. He has no ballot. */

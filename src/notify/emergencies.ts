@@ -12,6 +12,7 @@ import { personText, quoted, type Naming } from '../client/sentences/naming.ts';
 import { timeOf } from '../client/time-text.ts';
 import { KEY, orgKey } from '../execution/state-keys.ts';
 import { BRAKES_KEY, breakGlassKey, PLANNED_BRAKES_KEY } from '../modules/emergency/state-keys.ts';
+import { openIn, teamField } from '../modules/emergency/holders.ts';
 import type { Brake, PlannedBrake } from '../modules/emergency/types.ts';
 import { stateDocument } from '../replica/state-document.ts';
 import type { OrgId } from '../types/brand.ts';
@@ -92,31 +93,33 @@ function breakGlassNotices(
   n: Naming,
   namespacesOf: NamespacesOf,
 ): readonly [string, Notice][] {
-  const { open, unratified } = stateDocument(reader, breakGlassKey(org)) ?? { open: null, unratified: [] };
+  const all = stateDocument(reader, breakGlassKey(org)) ?? { open: null, unratified: [] };
   const whereOf = (namespaces: readonly string[]): Text =>
     namespaces.length === 0 ? '' : inNamespaces({ namespaces: [...new Set(namespaces)] });
   const endOf = (member: string, incident: string, where: Text): Sentence =>
     say`the break-glass of ${personText({ org, member }, n)}${where} for ${quoted(incident)} is over, and none of its changes is waiting for a vote`;
-  const ended = unratified.map(({ id, member, incident, uses, proposal, isOverdue }): [string, Notice] => {
-    const data = { org, member, incident, records: uses, proposal };
+  const ended = all.unratified.map(({ id, member, team, incident, uses, proposal, isOverdue }): [string, Notice] => {
+    const data = { org, member, ...teamField(team), incident, records: uses, proposal };
     const where = whereOf(namespacesOf(`breakglass/${org}/${id}`));
-    const what = say`${incidentSentence({ org, member, incident, records: uses }, n)}${where}`;
-    // Where there are several organisations, the others decide.
-    const verb = org === own && n.namesOrgs ? 'show' : 'approve';
+    const what = say`${incidentSentence(data, n)}${where}`;
+    // Where there are several organisations, the others decide, unless the incident is a team's.
+    const verb = org === own && n.namesOrgs && team === undefined ? 'show' : 'approve';
     const told =
       isOverdue === true
         ? notice('overdue', say`${what}, and the voters did not accept it`, `propose ratify breakglass/${id}`, data)
         : notice('undecided', say`${what}. The other voters must now review it`, `${verb} proposal/${proposal}`, data);
     return [`breakglass/${org}/${id}`, { ...told, endText: endOf(member, incident, where) }];
   });
-  if (open === null) return ended;
-  const { id, member, cluster, match, incident, untilMs, usesLeft, uses } = open;
-  const until = timeOf(untilMs);
-  const namespaces = namespacesOfScopes(match);
-  const text = breakGlassSentence({ ...open, org, until, uses: uses.length }, n);
-  const data = { org, member, cluster, until, records: uses, incident, namespaces, usesLeft };
-  const told = notice(uses.length === 0 ? 'open' : 'used', text, 'status', data, namespaces);
-  return [[`breakglass/${org}/${id}`, { ...told, endText: endOf(member, incident, whereOf(namespaces)) }], ...ended];
+  const opened = openIn(all).map((open): [string, Notice] => {
+    const { id, member, team, cluster, match, incident, untilMs, usesLeft, uses } = open;
+    const until = timeOf(untilMs);
+    const namespaces = namespacesOfScopes(match);
+    const text = breakGlassSentence({ ...open, org, until, uses: uses.length }, n);
+    const data = { org, member, ...teamField(team), cluster, until, records: uses, incident, namespaces, usesLeft };
+    const told = notice(uses.length === 0 ? 'open' : 'used', text, 'status', data, namespaces);
+    return [`breakglass/${org}/${id}`, { ...told, endText: endOf(member, incident, whereOf(namespaces)) }];
+  });
+  return [...opened, ...ended];
 }
 
 function keyNotices(reader: NoticeReader, org: OrgId, n: Naming): readonly [string, Notice][] {

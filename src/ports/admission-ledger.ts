@@ -5,6 +5,7 @@ import type { Json } from '../types/json.ts';
 import type {
   Brake,
   EndedBreakGlass,
+  Holder,
   Obstacle,
   OpenBreakGlass,
   PlannedStop,
@@ -106,6 +107,8 @@ export interface Sender {
   readonly breakGlass?: OwnBreakGlass | undefined;
   /** Why the member can neither open nor continue break-glass now. */
   readonly obstacle?: Obstacle | undefined;
+  /** Why no break-glass of this member could admit the request: another team owns the namespace, or a policy allows none. */
+  readonly outOfReach?: { readonly team: string; readonly onCall: readonly string[] } | { readonly policy: string };
 }
 
 export interface OwnBreakGlass extends Pick<OpenBreakGlass, 'incident' | 'usesLeft'> {
@@ -123,8 +126,8 @@ export type Evaluation =
   /** It leads to a baseline. */
   | { readonly kind: 'adopted' }
   | { readonly kind: 'braked'; readonly brake: Brake | PlannedStop }
-  /** This organisation has opened break-glass for the user. */
-  | { readonly kind: 'emergency'; readonly org: OrgId }
+  /** The user has opened the break-glass of this holder. */
+  | ({ readonly kind: 'emergency' } & Holder)
   | {
       readonly kind: 'needs-votes';
       readonly policies: readonly string[];

@@ -118,7 +118,7 @@ function evaluation(rules: Ruled, attributes: ChangeAttributes, status: Permissi
   if (status.kind === 'usable') return { kind: 'approved', proposal: status.proposal.id };
   if (status.kind === 'access') return { kind: 'access', proposal: status.access.proposal };
   if (status.kind === 'braked') return { kind: 'braked', brake: status.brake };
-  if (status.kind === 'emergency') return { kind: 'emergency', org: status.org };
+  if (status.kind === 'emergency') return { kind: 'emergency', ...status.holder };
   const { docs } = rules;
   const matched = policiesFor(rules, readPolicies(docs), attributes);
   return {

@@ -13,7 +13,7 @@ import { countRequirement, isAsked } from '../governance/tally.ts';
 import { checkDetails } from '../modules/proposals/details.ts';
 import { gatheredDetails } from '../modules/admission/gathering.ts';
 import { decodeLeaf } from '../ledger/leaf.ts';
-import { breakGlassOf } from '../modules/emergency/break-glass.ts';
+import { breakGlassesOf, openIn } from '../modules/emergency/holders.ts';
 import { brakesOf } from '../modules/emergency/brake.ts';
 import { clusterRecord, organisation, readPolicies } from '../execution/active-config.ts';
 import type { DocumentReader } from '../execution/documents.ts';
@@ -147,12 +147,12 @@ function valuesOfLastBlock(committed: () => Committed): LedgerReader['stateGet']
 }
 
 function emergencies(docs: DocumentReader, timeMs: number): ReturnType<LedgerReader['emergencies']> {
-  const breakGlasses = listOf(docs, KEY.orgs).map((org) => breakGlassOf(docs, org as OrgId));
+  const breakGlasses = listOf(docs, KEY.orgs).map((org) => breakGlassesOf(docs, org));
   const unratified = breakGlasses.flatMap((breakGlass) => breakGlass.unratified);
   const overdue = unratified.filter(({ isOverdue }) => isOverdue).length;
   return {
     brake: brakesOf(docs).filter(({ untilMs }) => timeMs < untilMs).length,
-    breakglass: breakGlasses.filter(({ open }) => open !== null).length,
+    breakglass: breakGlasses.flatMap(openIn).length,
     access: openAccesses(docs, timeMs).length,
     ratification: unratified.length - overdue,
     overdue,

@@ -1,8 +1,11 @@
-import { organisation } from '../execution/active-config.ts';
+import { organisation, readPolicies } from '../execution/active-config.ts';
 import type { ReadDocuments } from '../execution/documents.ts';
 import { userBindingKey } from '../execution/state-keys.ts';
-import { breakGlassOf } from '../modules/emergency/break-glass.ts';
+import { matchedPolicies } from '../governance/match.ts';
+import { ownerOf } from '../governance/teams/owners.ts';
+import { breakGlassOf, holderOf, teamField } from '../modules/emergency/holders.ts';
 import { endedBreakGlasses, limitsOf, openingObstacle, runningIncident } from '../modules/emergency/incident.ts';
+import { isOutsider, onCallIn, unbreakablePolicy } from '../modules/emergency/reach.ts';
 import type { Sender } from '../ports/admission-ledger.ts';
 import { INCIDENT_MS_MAX } from '../schema/limits.ts';
 import type { Sha256 } from '../ports/crypto.ts';
@@ -12,31 +15,39 @@ import type { ChangeAttributes } from '../types/change.ts';
 export function senderOf(
   docs: ReadDocuments,
   sha256: Sha256,
-  { cluster, user }: ChangeAttributes,
+  request: ChangeAttributes,
   timeMs: number,
 ): Sender | undefined {
-  const binding = docs.get(userBindingKey(sha256, cluster, user));
+  const binding = docs.get(userBindingKey(sha256, request.cluster, request.user));
   const member = binding && organisation(docs, binding.org)?.members.find(({ name }) => name === binding.member);
   if (binding === undefined || member === undefined || member.frozen === true) return undefined;
   const { name, roles } = member;
   const mayPropose = roles.includes('member') || roles.includes('proposer');
   const sender = { org: binding.org, member: name, isOnCall: roles.includes('emergency'), mayPropose };
-  return sender.isOnCall ? { ...sender, ...breakGlassFacts(docs, sender, cluster, timeMs) } : sender;
+  return sender.isOnCall ? { ...sender, ...breakGlassFacts(docs, sender, request, timeMs) } : sender;
 }
 
 function breakGlassFacts(
   docs: ReadDocuments,
   { org, member }: Sender,
-  cluster: string,
+  request: ChangeAttributes,
   timeMs: number,
-): Pick<Sender, 'breakGlass' | 'obstacle'> {
-  const glass = breakGlassOf(docs, org);
-  const recent = endedBreakGlasses(docs, org).filter(({ endedMs }) => timeMs < endedMs + INCIDENT_MS_MAX);
+): Pick<Sender, 'breakGlass' | 'obstacle' | 'outOfReach'> {
+  const { cluster, namespace } = request;
+  const policies = readPolicies(docs);
+  const team = ownerOf(policies, cluster, namespace);
+  if (team !== undefined && isOutsider(docs, { org, member }, team))
+    return { outOfReach: { team, onCall: onCallIn(docs, team) } };
+  const unbreakable = unbreakablePolicy(matchedPolicies(policies, request), team);
+  if (unbreakable !== undefined) return { outOfReach: { policy: unbreakable.name } };
+  const holder = holderOf(org, teamField(team));
+  const glass = breakGlassOf(docs, holder);
+  const recent = endedBreakGlasses(docs, holder).filter(({ endedMs }) => timeMs < endedMs + INCIDENT_MS_MAX);
   const own = [...recent, ...(glass.open === null ? [] : [glass.open])].findLast(
     (one) => one.member === member && one.cluster === cluster,
   );
   if (own === undefined) return { obstacle: openingObstacle(glass, member, undefined) };
-  const running = runningIncident(docs, org, own, timeMs);
+  const running = runningIncident(docs, holder, own, timeMs);
   const isAtLimit = running !== undefined && limitsOf(running.total).uses <= 0;
   const left =
     'cause' in own

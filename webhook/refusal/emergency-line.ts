@@ -1,4 +1,4 @@
-import { counted } from '../../src/codec/english.ts';
+import { anyOf, counted } from '../../src/codec/english.ts';
 import { DEFAULT_REPLICAS, attestedReplicas, verbOf } from '../../src/change/index.ts';
 import { shellWord } from '../../src/errors/shell-word.ts';
 import { inline } from '../../src/text/terminal.ts';
@@ -25,10 +25,18 @@ export function breakGlassLine(attributes: ChangeAttributes, sender: Sender | un
     const what = isGuarded ? "token Secrets or Helm's release records" : attributes.resource;
     return breakGlass === undefined ? [] : [`Break-glass never covers ${what}.`];
   }
+  if (sender.outOfReach !== undefined) return [outOfReachText(sender.outOfReach)];
   if (breakGlass !== undefined)
     return [`Your break-glass ${STATES[breakGlass.state]}. ${nextStep(attributes, sender)}`];
   if (obstacle !== undefined) return [`Break-glass is blocked, because ${obstacleText(obstacle, sender)}`];
   return [`In an emergency, you can act without votes: ${openCommand(attributes, 'ID')}`];
+}
+
+function outOfReachText(why: NonNullable<Sender['outOfReach']>): string {
+  if ('policy' in why) return `Break-glass never overrides policy ${why.policy}, so this change always needs votes.`;
+  const rule = `Only team ${why.team} can use break-glass here`;
+  if (why.onCall.length > 0) return `${rule}. In an emergency, ask ${anyOf(why.onCall)}.`;
+  return `${rule}, and nobody in it is on call. The committee can step in: kubectl chain propose step-in ${why.team} --reason TEXT`;
 }
 
 /** For a write that break-glass has admitted. */

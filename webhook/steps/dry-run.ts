@@ -1,3 +1,4 @@
+import { holderName } from '../../src/modules/emergency/holders.ts';
 import { counted } from '../../src/codec/english.ts';
 import type { AttestedChange } from '../../src/change/index.ts';
 import { changeTitle } from '../../src/codec/change-title.ts';
@@ -71,7 +72,7 @@ function answerOf(evaluation: Evaluation, change: AttestedChange, ledger: Admiss
       return {
         outcome: 'dry-run',
         warnings: [
-          `kubectl-chain: ${changeTitle(attributes)} is allowed without votes by the break-glass of ${evaluation.org}`,
+          `kubectl-chain: ${changeTitle(attributes)} is allowed without votes by the break-glass of ${holderName(evaluation)}`,
           ...warned,
         ],
       };

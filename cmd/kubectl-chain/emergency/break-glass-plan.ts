@@ -1,9 +1,8 @@
 /** From the arguments of `breakglass open` and the state to what the member signs. Everything that the chain would refuse fails here, before any prompt. */
 import { canonicalText } from '../../../src/codec/index.ts';
 import { shellWord } from '../../../src/errors/shell-word.ts';
-import { ChainError } from '../../../src/errors/chain-error.ts';
 import { scopeProblem, USUAL_RESOURCES } from '../../../src/governance/emergency.ts';
-import { breakGlassOf } from '../../../src/modules/emergency/break-glass.ts';
+import { breakGlassOf } from '../../../src/modules/emergency/holders.ts';
 import {
   limitsOf,
   openingObstacle,
@@ -12,7 +11,8 @@ import {
   waitingIncidents,
   type Incident,
 } from '../../../src/modules/emergency/incident.ts';
-import type { BreakGlass, BreakGlassPayload, Scope } from '../../../src/modules/emergency/types.ts';
+import { refusal } from '../../../src/modules/emergency/opening.ts';
+import type { BreakGlass, BreakGlassPayload, Holder, Scope } from '../../../src/modules/emergency/types.ts';
 import { readProposal } from '../../../src/modules/proposals/proposals.ts';
 import {
   EMERGENCY_MS_MAX,
@@ -30,6 +30,7 @@ import { when } from '../../../src/review/configuration/change-review.ts';
 import type { SigningOptions } from '../core/output/options.ts';
 import { countOption } from '../core/terminal/count-option.ts';
 import { usageError } from '../../../src/errors/usage-error.ts';
+import { holderFor, keptScopes, unreachedWarnings } from './break-glass-holder.ts';
 import { incidentOption } from './incident.ts';
 
 const USES_OF_NAMED_TYPES = 3;
@@ -71,27 +72,36 @@ export async function planOpening(
   { org, member }: Identity,
   asked: Asked & { readonly cluster: ClusterId },
   options: BreakGlassOptions,
-): Promise<{ readonly open: Opening; readonly warnings: readonly string[] }> {
+): Promise<{ readonly holder: Holder; readonly open: Opening; readonly warnings: readonly string[] }> {
   const nowMs = reader.requestTimeMs();
-  const { glass, running, vote } = await evaluateOnState(reader, (docs) => {
-    const own = breakGlassOf(docs, org);
-    const found = runningIncident(docs, org, { ...asked, member: member.name }, nowMs);
+  const { holder, glass, running, vote, match, unreached } = await evaluateOnState(reader, (docs) => {
+    const whose = holderFor(docs, { org, member: member.name }, asked);
+    const own = breakGlassOf(docs, whose);
+    const found = runningIncident(docs, whose, { ...asked, member: member.name }, nowMs);
     const waiting = own.unratified.find(({ id }) => id === found?.id);
-    return { glass: own, running: found, vote: waiting && readProposal(docs, waiting.proposal) };
+    return {
+      holder: whose,
+      glass: own,
+      running: found,
+      vote: waiting && readProposal(docs, waiting.proposal),
+      match: own.open === null ? [] : keptScopes(docs, own.open),
+      unreached: unreachedWarnings(docs, asked),
+    };
   });
   const reason = refusalReason(glass, running, member.name, asked);
-  if (reason !== undefined) throw new ChainError('GOVERNANCE_BREAK_GLASS_REFUSED', { org, reason });
+  if (reason !== undefined) throw refusal(holder, reason);
   const warnings = [
+    ...unreached,
     ...waitingWarnings(glass, running, asked.incident),
     ...when(
       (vote?.votes.length ?? 0) > 0,
       `this ends proposal/${vote?.id}, so members who have already voted on it must vote again on the whole incident`,
     ),
   ];
-  if (running === undefined) return { open: asked, warnings };
+  if (running === undefined) return { holder, open: asked, warnings };
 
   // A default never takes away what is left.
-  const { match = [], usesLeft = 0, untilMs = nowMs } = glass.open ?? {};
+  const { usesLeft = 0, untilMs = nowMs } = glass.open ?? {};
   const uses = Math.max(asked.uses, options.uses === undefined ? usesLeft : 0);
   const forMs = Math.max(asked.forMs, options.for === undefined ? untilMs - nowMs : 0);
   const limits = limitsOf(running.total);
@@ -103,7 +113,7 @@ export async function planOpening(
     continues: running.id,
   };
   const limit = `you get less than you asked for, because an incident is limited to ${INCIDENT_USES_MAX} changes within 4h of its start`;
-  return { open, warnings: [...when(open.uses < uses || open.forMs < forMs, limit), ...warnings] };
+  return { holder, open, warnings: [...when(open.uses < uses || open.forMs < forMs, limit), ...warnings] };
 }
 
 function refusalReason(

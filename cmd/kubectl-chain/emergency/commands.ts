@@ -180,10 +180,13 @@ export const emergencyCommands: readonly CommandDefinition[] = [
     run: async (terminal, _words, options) => (await import('./tickets.ts')).useTicket(terminal, options),
   },
   {
-    usage: 'breakglass close',
+    usage: 'breakglass close [id]',
     description: 'close the break-glass that you or a colleague opened',
-    examples: [['Close the break-glass before it expires', 'breakglass close']],
+    examples: [
+      ['Close the break-glass before it expires', 'breakglass close'],
+      ['Close one of several that are open', 'breakglass close 58'],
+    ],
     flags: signingFlags,
-    run: async (terminal, _words, options) => (await import('./break-glass.ts')).closeBreakGlass(terminal, options),
+    run: async (terminal, [id], options) => (await import('./break-glass.ts')).closeBreakGlass(terminal, id, options),
   },
 ];

@@ -11,6 +11,7 @@ import { namingOf, type Naming } from '../../../src/client/sentences/naming.ts';
 import { timeOf } from '../../../src/client/time-text.ts';
 import { shellWord } from '../../../src/errors/shell-word.ts';
 import { KEY } from '../../../src/execution/state-keys.ts';
+import { holderName, openIn, teamField } from '../../../src/modules/emergency/holders.ts';
 import { UNRATIFIED_MAX } from '../../../src/modules/emergency/incident.ts';
 import {
   BRAKES_KEY,
@@ -53,8 +54,12 @@ export interface EmergenciesJson {
     readonly running: boolean;
   }[];
   readonly breakGlass: readonly {
+    /** The record that opened it. */
+    readonly id: number;
     readonly org: string;
     readonly member: string;
+    /** Absent if it is for the namespaces that no team owns. */
+    readonly team?: string;
     readonly cluster: string;
     readonly scope: string;
     readonly match: readonly Scope[];
@@ -80,13 +85,14 @@ export interface EmergenciesJson {
   readonly ratifications: readonly {
     readonly org: string;
     readonly member: string;
+    readonly team?: string;
     /** The record that opened the break-glass. */
     readonly breakGlass: number;
     readonly incident: string;
     /** Records of the changes. */
     readonly records: readonly number[];
     readonly proposal: number;
-    /** The committee did not decide in time: the organisation cannot open break-glass. */
+    /** The voters did not accept it in time: the team, or else the organisation, cannot open break-glass. */
     readonly overdue: boolean;
   }[];
   /** For changes while the chain has no quorum. */
@@ -129,12 +135,15 @@ export async function emergencies(reader: ChainReader, values: State, nowMs: num
         const times = { from: timeOf(sinceMs), until: timeOf(untilMs), running: sinceMs <= nowMs };
         return { id, clusters, scope: scopeText(match), match, reason, ...times };
       }),
-    breakGlass: glasses.flatMap(({ org, open }) => {
-      if (open === null || nowMs >= open.untilMs) return [];
-      const { member, cluster, match, incident, untilMs, usesLeft, uses } = open;
-      const limits = { until: timeOf(untilMs), usesLeft, uses: uses.length };
-      return [{ org, member, cluster, scope: scopeText(match), match, incident, ...limits }];
-    }),
+    breakGlass: glasses.flatMap(({ org, ...all }) =>
+      openIn(all)
+        .filter(({ untilMs }) => nowMs < untilMs)
+        .map((open) => {
+          const { id, member, team, cluster, match, incident, untilMs, usesLeft, uses } = open;
+          const limits = { until: timeOf(untilMs), usesLeft, uses: uses.length };
+          return { id, org, member, ...teamField(team), cluster, scope: scopeText(match), match, incident, ...limits };
+        }),
+    ),
     access: accessKeys
       .flatMap((key) => documentOf(accesses.values, key) ?? [])
       .filter(({ end, untilMs }) => end === undefined && nowMs < untilMs)
@@ -154,8 +163,17 @@ export async function emergencies(reader: ChainReader, values: State, nowMs: num
         };
       }),
     ratifications: glasses.flatMap(({ org, unratified }) =>
-      unratified.map(({ id, member, incident, uses, proposal, isOverdue = false }) => {
-        return { org, member, breakGlass: id, incident, records: uses, proposal, overdue: isOverdue };
+      unratified.map(({ id, member, team, incident, uses, proposal, isOverdue = false }) => {
+        return {
+          org,
+          member,
+          ...teamField(team),
+          breakGlass: id,
+          incident,
+          records: uses,
+          proposal,
+          overdue: isOverdue,
+        };
       }),
     ),
     tickets: (documentOf(state.values, TICKETS_KEY) ?? []).map(
@@ -252,28 +270,30 @@ function breakGlassLine(open: EmergenciesJson['breakGlass'][number], viewer: End
     : say`${what}; to end it: ${closing(viewer, open)}`;
 }
 
-/** Each ratification, and the organisations that have too many to open break-glass again. */
+/** Each ratification, and the teams or organisations that have too many to open break-glass again. */
 export function ratificationLines(
   { ratifications }: Pick<EmergenciesJson, 'ratifications'>,
   n: Naming,
 ): readonly Sentence[] {
   // The use of a ticket names its own record, and does not count.
   const incidents = ratifications.filter(({ breakGlass, records }) => breakGlass !== records[0]);
-  const blocked = [...Map.groupBy(incidents, ({ org }) => org)].filter(([, own]) => own.length >= UNRATIFIED_MAX);
+  const blocked = [...Map.groupBy(incidents, ({ org, team }) => `${org}/${team ?? ''}`).values()].flatMap(
+    (own) => own[UNRATIFIED_MAX - 1] ?? [],
+  );
   return [
     ...ratifications.map((one) => ratificationLine(one, n)),
     ...blocked.map(
-      ([org]) =>
-        say`${org} cannot open break-glass for a new incident until one of these ${UNRATIFIED_MAX} is ratified`,
+      (one) =>
+        say`${holderName(one)} cannot open break-glass for a new incident until one of these ${UNRATIFIED_MAX} is ratified`,
     ),
   ];
 }
 
 function ratificationLine(one: EmergenciesJson['ratifications'][number], n: Naming): Sentence {
-  const { org, breakGlass, proposal, overdue } = one;
+  const { breakGlass, proposal, overdue } = one;
   const what = incidentSentence(one, n);
   const undo = toPropose(`change --undo breakglass/${breakGlass}`, 'run');
   return overdue
-    ? say`${what}, and the voters did not accept it, so ${org} cannot open break-glass. To revert it, ${undo}. Whether or not you revert it, ask for a new vote: ${toPropose(`ratify breakglass/${breakGlass}`)}`
+    ? say`${what}, and the voters did not accept it, so ${holderName(one)} cannot open break-glass. To revert it, ${undo}. Whether or not you revert it, ask for a new vote: ${toPropose(`ratify breakglass/${breakGlass}`)}`
     : say`${what}. The other voters must now review it: ${offered({ voteOn: proposal }, `kubectl chain approve ${proposal}`)}`;
 }

@@ -5,9 +5,13 @@ import { isSamePerson } from '../../../src/governance/author.ts';
 import { configurationApprovals } from '../../../src/governance/requirement.ts';
 import { ACCESSES_KEY, accessKey } from '../../../src/modules/access/state-keys.ts';
 import type { Access } from '../../../src/modules/access/types.ts';
-import type { ConfigPolicy } from '../../../src/types/chain.ts';
+import { actingTeams } from '../../../src/modules/committee/teams.ts';
+import { closeCommand } from '../../../src/modules/emergency/incident.ts';
+import { mayClose } from '../../../src/modules/emergency/reach.ts';
+import type { OpenBreakGlass } from '../../../src/modules/emergency/types.ts';
+import type { ConfigPolicy, Team } from '../../../src/types/chain.ts';
 import type { Session } from '../core/chain/session.ts';
-import { listedDocuments, readDocument } from '../../../src/review/chain/state-documents.ts';
+import { evaluateOnState, listedDocuments, readDocument } from '../../../src/review/chain/state-documents.ts';
 import { offer, proposersIn, signersWith, type Viewer } from '../core/chain/who-may.ts';
 import { humanDuration } from '../../../src/text/durations.ts';
 import { command, say, type Sentence } from '../../../src/text/sentence.ts';
@@ -15,6 +19,7 @@ import { command, say, type Sentence } from '../../../src/text/sentence.ts';
 export interface EndingFacts extends Viewer {
   readonly configPolicy?: ConfigPolicy | undefined;
   readonly accesses?: readonly Access[];
+  readonly teams?: readonly Team[];
 }
 
 interface Holder {
@@ -23,11 +28,12 @@ interface Holder {
 }
 
 export async function readEndingFacts({ reader }: Session, viewer: Viewer): Promise<EndingFacts> {
-  const [configPolicy, accesses] = await Promise.all([
+  const [configPolicy, accesses, teams] = await Promise.all([
     readDocument(reader, KEY.configPolicy),
     listedDocuments(reader, ACCESSES_KEY, accessKey),
+    evaluateOnState(reader, actingTeams),
   ]);
-  return { ...viewer, configPolicy, accesses };
+  return { ...viewer, configPolicy, accesses, teams };
 }
 
 const rolesOf = ({ orgs }: Viewer, { org, member }: Holder): readonly string[] =>
@@ -39,10 +45,12 @@ export const isOffCall = (viewer: Viewer, holder: Holder): boolean =>
 
 export const isOfAnotherOrg = ({ me }: Viewer, { org }: Holder): boolean => me !== undefined && me.org !== org;
 
-/** Only the organisation that has opened a break-glass can close it. */
-export function closing(viewer: Viewer, { org }: Holder): Sentence {
-  const own = viewer.orgs.filter(({ name }) => name === org);
-  return offer(viewer, signersWith(own, 'emergency', 'member', 'operator'), 'kubectl chain breakglass close');
+/** Only the organisation that has opened a break-glass can close it. That of a team is not for other teams to close. */
+export function closing(facts: EndingFacts, open: Holder & Pick<OpenBreakGlass, 'id' | 'team'>): Sentence {
+  const own = facts.orgs.filter(({ name }) => name === open.org);
+  const signers = signersWith(own, 'emergency', 'member', 'operator');
+  const closers = signers.filter((one) => mayClose(facts.orgs, facts.teams ?? [], one, open));
+  return offer(facts, closers, closeCommand(open));
 }
 
 /** The only way for the other organisations: a brake does not stop break-glass, they cannot freeze the key, and its ratification has not begun. */

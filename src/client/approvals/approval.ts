@@ -12,7 +12,8 @@ import type { LoadedGenesis } from '../../ledger/index.ts';
 import { policyDigest } from '../../ledger/version-hash.ts';
 import { parseDocument } from '../../execution/documents.ts';
 import { orgKey } from '../../execution/state-keys.ts';
-import type { BreakGlass, OpenBreakGlass, Unratified } from '../../modules/emergency/types.ts';
+import { incidentsIn } from '../../modules/emergency/holders.ts';
+import type { BreakGlasses, OpenBreakGlass, Unratified } from '../../modules/emergency/types.ts';
 import { changesOf, decodeDetails, hashOfDetails } from '../../modules/proposals/details.ts';
 import { objectHash } from '../../modules/proposals/review-hashes.ts';
 import { proposalDigestsKey, proposalKey } from '../../modules/proposals/state-keys.ts';
@@ -255,11 +256,8 @@ export function ratifiedBy({ config }: Proposal, uses: readonly number[]): numbe
   )[0];
 }
 
-export function waitingIn(
-  { open, unratified }: BreakGlass,
-  uses: readonly number[],
-): OpenBreakGlass | Unratified | undefined {
-  return [...(open === null ? [] : [open]), ...unratified].find((one) => one.uses.some((use) => uses.includes(use)));
+export function waitingIn(all: BreakGlasses, uses: readonly number[]): OpenBreakGlass | Unratified | undefined {
+  return incidentsIn(all).find((one) => one.uses.some((use) => uses.includes(use)));
 }
 
 function ratificationOf(record: Subject, file: ApprovalFile, genesis: LoadedGenesis): ProvenApproval {
@@ -282,7 +280,7 @@ function ratificationOf(record: Subject, file: ApprovalFile, genesis: LoadedGene
   if (entry === undefined || entry.leaf < record.index)
     throw wrong(file.name, 'the state of the proposal in this file is older than the record');
   const glasses = keys.flatMap(
-    (key) => (key.startsWith('breakglass/') && documentIn(file, key as StateKey<BreakGlass>)) || [],
+    (key) => (key.startsWith('breakglass/') && documentIn(file, key as StateKey<BreakGlasses>)) || [],
   );
   const waiting = glasses.map((glass) => waitingIn(glass, uses)).find((one) => one !== undefined);
   const ended = waiting !== undefined && 'isOverdue' in waiting && ({ unaccepted: true } as const);

@@ -1,13 +1,17 @@
 /** The sentences of `status` and of notifications about what is done without votes. Each leaves the next command to its caller. Times are RFC 3339. */
 import type { Scope } from '../../modules/emergency/types.ts';
 import type { AccessGrant } from '../../modules/access/types.ts';
-import { moment, say, words, type Sentence } from '../../text/sentence.ts';
+import { moment, named, say, words, type Sentence } from '../../text/sentence.ts';
 import { clustersText, personText, quoted, type Naming } from './naming.ts';
 import { accessScope, hasUsualResources, inNamespaces, scopeSentence } from './scope.ts';
 
 interface Act {
   readonly org: string;
   readonly member: string;
+}
+
+interface ActOfTeam extends Act {
+  readonly team?: string | undefined;
 }
 
 interface Braking {
@@ -17,7 +21,7 @@ interface Braking {
   readonly until: string;
 }
 
-interface Opening extends Act {
+interface Opening extends ActOfTeam {
   readonly cluster: string;
   readonly match: readonly Scope[];
   readonly incident: string;
@@ -33,7 +37,7 @@ interface Accessing {
   readonly until: string;
 }
 
-interface Incident extends Act {
+interface Incident extends ActOfTeam {
   readonly incident: string;
   readonly records: readonly number[];
 }
@@ -41,6 +45,9 @@ interface Incident extends Act {
 const LISTED_RECORDS_MAX = 4;
 
 const forReason = (reason: string): Sentence => (reason.trim() === '' ? say`` : say` for ${quoted(reason)}`);
+
+const actorText = (act: ActOfTeam, n: Naming): Sentence =>
+  say`${personText(act, n)}${act.team === undefined ? '' : say` of team ${named(act.team)}`}`;
 
 export const brakedText = ({ match, clusters }: Pick<Braking, 'match' | 'clusters'>, n: Naming): Sentence =>
   say`changes to ${scopeSentence(match)}${clustersText(clusters, n)}`;
@@ -62,7 +69,7 @@ export function breakGlassSentence(open: Opening, n: Naming): Sentence {
   const what = isUsual ? '' : say` to ${scopeSentence(match)}${on}`;
   const verb = words(uses === 0 ? 'opened' : 'is using');
   const changes = words(`${usesLeft}${uses === 0 ? '' : ' more'} ${usesLeft === 1 ? 'change' : 'changes'}`);
-  return say`${personText(open, n)} ${verb} break-glass${where}${forReason(incident)}: ${changes}${what} without votes, until ${moment(until)}`;
+  return say`${actorText(open, n)} ${verb} break-glass${where}${forReason(incident)}: ${changes}${what} without votes, until ${moment(until)}`;
 }
 
 export const accessSentence = ({ grant, reason, until }: Accessing, n: Naming): Sentence =>
@@ -72,5 +79,5 @@ export const accessSentence = ({ grant, reason, until }: Accessing, n: Naming): 
 export function incidentSentence(one: Incident, n: Naming): Sentence {
   const { incident, records } = one;
   const listed = records.length > LISTED_RECORDS_MAX ? `${records.length} records` : `records ${records.join(', ')}`;
-  return say`${personText(one, n)} changed something without votes (${incident}, ${words(listed)})`;
+  return say`${actorText(one, n)} changed something without votes (${incident}, ${words(listed)})`;
 }

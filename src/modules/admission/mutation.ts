@@ -161,7 +161,7 @@ function decide(x: Execution, tx: DecodedTransaction, attestation: ChangeAttesta
       noteOvertaking(x, attributes, leaf, undefined);
       noteRecreationStep(x, attributes, undefined);
       noteIncidentWrite(x, attributes, leaf);
-      noteRefundable(x, status.org, useBreakGlass(x, status.org, attestation, leaf), leaf);
+      noteRefundable(x, status.holder, useBreakGlass(x, status.holder, matched, attestation, leaf), leaf);
       return txResult('ADMITTED', 'GOVERNANCE_BREAK_GLASS', { binding: status.binding });
     case 'braked':
       return txResult('REFUSED', 'GOVERNANCE_BRAKE', { proposal: status.proposal, binding: status.binding });

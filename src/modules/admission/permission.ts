@@ -1,7 +1,6 @@
-import type { OrgId } from '../../types/brand.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
 import type { BindingMode, AttestedChange } from '../../types/change.ts';
-import type { Brake, PlannedStop } from '../emergency/types.ts';
+import type { Brake, Holder, PlannedStop } from '../emergency/types.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { breakGlassFor } from '../emergency/break-glass.ts';
 import { brakeOn } from '../emergency/brake.ts';
@@ -26,8 +25,8 @@ export type Permission =
       readonly proposal: number | null;
       readonly brake: Brake | PlannedStop;
     }
-  /** Votes or a brake would refuse it, but this organisation has opened break-glass for its user. */
-  | { readonly kind: 'emergency'; readonly binding: BindingMode; readonly org: OrgId };
+  /** Votes or a brake would refuse it, but its user has opened the break-glass of this holder. */
+  | { readonly kind: 'emergency'; readonly binding: BindingMode; readonly holder: Holder };
 
 /** Read-only, so that a dry run and an admission get the same answer. */
 export function permissionOf(
@@ -46,8 +45,8 @@ export function permissionOf(
   if (permission.kind === 'usable' || (permission.kind === 'valid-result' && !permission.switches)) return permission;
   // Only break-glass keeps a tool from restoring the approved replicas. The other uses of an access would spend it for nothing.
   if (permission.kind === 'access' && verbOf(change.attributes) !== 'scale') return permission;
-  const org = breakGlassFor(docs, sha256, matched, change, timeMs, appVersion);
-  return org === undefined ? permission : { kind: 'emergency', binding, org };
+  const holder = breakGlassFor(docs, sha256, matched, change, timeMs, appVersion);
+  return holder === undefined ? permission : { kind: 'emergency', binding, holder };
 
   function withAccess(voted: ApprovalStatus): Permission {
     if (voted.kind === 'usable' || voted.kind === 'valid-result') return voted;

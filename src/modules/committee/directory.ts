@@ -21,7 +21,7 @@ import { liveProposalIds, proposalById, saveProposal } from '../proposals/propos
 import { revokeIfLost, settle } from '../proposals/settle.ts';
 import { withoutSignatures } from '../proposals/signatures.ts';
 import type { Proposal } from '../proposals/types.ts';
-import { closeBreakGlassOf } from './key-freeze.ts';
+import { closeBreakGlassOf } from '../emergency/break-glass.ts';
 import type { DirectoryReportPayload } from './types.ts';
 
 /**

@@ -4,7 +4,7 @@ import type { Proposal, Vote } from '../proposals/types.ts';
 import type { KeyFreezePayload } from './types.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { breakGlassOf, closeBreakGlass } from '../emergency/break-glass.ts';
+import { closeBreakGlassOf } from '../emergency/break-glass.ts';
 import { endBrakeOf } from '../emergency/brake.ts';
 import { checkRole, memberOf, organisation, organisations } from '../../execution/active-config.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
@@ -45,10 +45,6 @@ export function executeKeyFreeze(x: Execution, { org, member, who }: KeyFreezePa
   endBrakeOf(x, org, who);
   closeBreakGlassOf(x, { org, member: who });
   return done();
-}
-
-export function closeBreakGlassOf(x: Execution, { org, member }: Person): void {
-  if (breakGlassOf(x.docs, org).open?.member === member) closeBreakGlass(x, org);
 }
 
 /** Before app version 7: a proposal of the key, and a claim on an approved one, still count. */

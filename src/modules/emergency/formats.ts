@@ -76,6 +76,7 @@ const brake: z.ZodType<BrakePayload> = z.strictObject({
 const breakGlass: z.ZodType<BreakGlassPayload> = z.strictObject({
   ...ofMember('breakglass'),
   nonce: z.string().min(1).max(NONCE_MAX),
+  team: z.exactOptional(label),
   open: z
     .strictObject({
       cluster: clusterId,

@@ -1,13 +1,12 @@
 /** An incident is one break-glass with its extensions, and has one ratification. The chain, the plugin and refusals all ask here what a member may open. */
 import type { ReadDocuments } from '../../execution/documents.ts';
 import { INCIDENT_MS_MAX, INCIDENT_USES_MAX } from '../../schema/limits.ts';
-import type { OrgId } from '../../types/brand.ts';
 import { readProposal } from '../proposals/proposals.ts';
-import { breakGlassOf } from './break-glass.ts';
+import { breakGlassOf } from './holders.ts';
 import { endedBreakGlassKey } from './state-keys.ts';
-import type { BreakGlass, EndedBreakGlass, IncidentTotal, Obstacle, Unratified } from './types.ts';
+import type { BreakGlass, EndedBreakGlass, Holder, IncidentTotal, Obstacle, Unratified } from './types.ts';
 
-/** An organisation must not work around the committee for ever, one break-glass after the other. */
+/** Nobody may work around the voters for ever, one break-glass after the other. */
 export const UNRATIFIED_MAX = 3;
 
 export type Incident = Pick<EndedBreakGlass, 'id' | 'total'>;
@@ -19,18 +18,18 @@ export const limitsOf = ({ sinceMs, uses }: IncidentTotal): { readonly uses: num
   untilMs: sinceMs + INCIDENT_MS_MAX,
 });
 
-export const endedBreakGlasses = (docs: ReadDocuments, org: OrgId): readonly EndedBreakGlass[] =>
-  docs.get(endedBreakGlassKey(org)) ?? [];
+export const endedBreakGlasses = (docs: ReadDocuments, { org, team }: Holder): readonly EndedBreakGlass[] =>
+  (docs.get(endedBreakGlassKey(org)) ?? []).filter((one) => one.team === team);
 
 /** The member's incident of this name, unless it is over: its time has passed, it ended unused, or its vote is decided or contested. */
 export function runningIncident(
   docs: ReadDocuments,
-  org: OrgId,
+  holder: Holder,
   name: IncidentName,
   timeMs: number,
 ): Incident | undefined {
-  const { open, unratified } = breakGlassOf(docs, org);
-  const found = [...endedBreakGlasses(docs, org), ...(open === null ? [] : [open])].findLast(
+  const { open, unratified } = breakGlassOf(docs, holder);
+  const found = [...endedBreakGlasses(docs, holder), ...(open === null ? [] : [open])].findLast(
     ({ member, cluster, incident }) => member === name.member && cluster === name.cluster && incident === name.incident,
   );
   if (found?.total === undefined || timeMs >= limitsOf(found.total).untilMs) return undefined;
@@ -45,6 +44,10 @@ export function runningIncident(
 /** Those that count towards `UNRATIFIED_MAX`. What was done with tickets names its own record, and does not count. */
 export const waitingIncidents = ({ unratified }: BreakGlass): readonly Unratified[] =>
   unratified.filter(({ id, uses }) => id !== uses[0]);
+
+/** Several can be open once teams have their own. */
+export const closeCommand = ({ id, team }: Pick<EndedBreakGlass, 'id' | 'team'>): string =>
+  `kubectl chain breakglass close${team === undefined ? '' : ` ${id}`}`;
 
 /** Undefined if the member may open a break-glass, or continue the one with this id. */
 export function openingObstacle(
@@ -61,7 +64,7 @@ export function openingObstacle(
   if (open !== null && open.id !== continues)
     return {
       reason: 'you already have an open break-glass, which you must close first',
-      command: 'kubectl chain breakglass close',
+      command: closeCommand(open),
     };
   const overdue = unratified.find(({ isOverdue }) => isOverdue);
   if (overdue !== undefined)

@@ -1,7 +1,9 @@
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { byMember, byNode } from '../../execution/signers.ts';
 import { brakeNamedBy, executeBrake, moveBrake } from './brake.ts';
-import { breakGlassOf, ratifiersWithout, ratifyBreakGlass, recusedFrom, closeBreakGlass } from './break-glass.ts';
+import { closeBreakGlass, ratifyBreakGlass, waitingIncident } from './break-glass.ts';
+import { holderOf, teamField } from './holders.ts';
+import { ratificationRequirements } from './ratifiers.ts';
 import type { Kinds, DueRules } from '../../execution/kind.ts';
 import { executeBreakGlass } from './opening.ts';
 import { BREAK_GLASS_USES_MAX, EMERGENCY_MS_MAX, REVIEWS_PER_USE_MAX } from '../../schema/limits.ts';
@@ -23,11 +25,13 @@ export const transactions = {
     execute: executeBrake,
   },
   breakglass: {
-    since: ({ open }) =>
-      open !== null &&
-      (open.continues !== undefined || open.forMs > EMERGENCY_MS_MAX || open.uses > BREAK_GLASS_USES_MAX)
+    since: ({ open, team }) => {
+      if (team !== undefined) return SINCE_VERSION.teams;
+      return open !== null &&
+        (open.continues !== undefined || open.forMs > EMERGENCY_MS_MAX || open.uses > BREAK_GLASS_USES_MAX)
         ? SINCE_VERSION.incidents
-        : SINCE_VERSION.emergencies,
+        : SINCE_VERSION.emergencies;
+    },
     signer: byMember,
     lane: 'reserved',
     isSentByAllNodes: false,
@@ -81,11 +85,10 @@ export const configChanges = {
       return uses.length > BREAK_GLASS_USES_MAX ? SINCE_VERSION.repeatedReviews : SINCE_VERSION.emergencies;
     },
     comesIntoForce: 'at-once',
-    voters: { except: (x, { org }) => ratifiersWithout(x, org) },
-    // Otherwise it would take from an organisation its vote on the other changes.
+    voters: 'all',
     requiredOrgs: 'none',
-    recused: (x, { org, id }) =>
-      recusedFrom(x, org, breakGlassOf(x.docs, org).unratified.find((one) => one.id === id)?.member),
+    requirements: (x, change) => ratificationRequirements(x, change.org, waitingIncident(x, change)),
+    // Otherwise it would take from an organisation its vote on the other changes.
     isAlone: true,
     apply: ratifyBreakGlass,
   },
@@ -103,5 +106,5 @@ export const dueTransitions = {
   // The time of the block ends it.
   brake: () => {},
   'planned-brake': dropEndedBrakes,
-  breakglass: (x, org) => closeBreakGlass(x, org as OrgId),
+  breakglass: (x, org, team?: string) => closeBreakGlass(x, holderOf(org as OrgId, teamField(team))),
 } satisfies DueRules;

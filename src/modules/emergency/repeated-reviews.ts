@@ -48,7 +48,7 @@ export function firstRecordOf(docs: ReadDocuments, leaf: number): number {
 /** Call this with the first admission request of a use. `glass.untilMs`: when the break-glass ends. */
 export function noteUse(
   x: Execution,
-  glass: Pick<RecentUse, 'org' | 'member' | 'id' | 'untilMs'>,
+  glass: Pick<RecentUse, 'org' | 'team' | 'member' | 'id' | 'untilMs'>,
   change: AttestedChange,
   leaf: LeafIndex,
 ): void {

@@ -4,7 +4,7 @@ import { encodeSshsig } from '../../codec/sshsig.ts';
 import type { Hash, LeafIndex, OrgId, PublicKeyHex } from '../../types/brand.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
-import type { SpentTicket, TicketRequest, Tickets, TicketUse } from './types.ts';
+import type { Ratifiers, SpentTicket, TicketRequest, Tickets, TicketUse } from './types.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
 import type { MutationPayload } from '../admission/types.ts';
@@ -13,7 +13,12 @@ import { ChainError } from '../../errors/chain-error.ts';
 import { isGuardedSecret, isPermitted, scopeProblem } from '../../governance/emergency.ts';
 import { bindingOf, matchedPolicies } from '../../governance/match.ts';
 import type { DecodedTransaction } from '../../ledger/transaction.ts';
-import { breakGlassOf, ratifyUse } from './break-glass.ts';
+import { ownerOf } from '../../governance/teams/owners.ts';
+import { actingTeams } from '../committee/teams.ts';
+import { ratifyUse } from './break-glass.ts';
+import { breakGlassesOf, teamField } from './holders.ts';
+import { withOverride } from './ratifiers.ts';
+import { isOutsider, ownersOfScopes, unbreakablePolicy } from './reach.ts';
 import {
   userBindingOf,
   checkRole,
@@ -23,6 +28,7 @@ import {
   metaOf,
   organisation,
   activePolicies,
+  readPolicies,
   validatorById,
 } from '../../execution/active-config.ts';
 import { invalidConfig } from '../../execution/config-refusal.ts';
@@ -73,6 +79,9 @@ export function issueTickets(
   clusterByName(x.docs, cluster);
   const problem = storeReason(x.docs, cluster) ?? replicasReason(x.docs) ?? scopeProblem(match);
   if (problem !== undefined) throw invalidConfig(type, problem);
+  for (const [namespace, team] of ownersOfScopes(x.docs, cluster, match))
+    if (isOutsider(x.docs, { org, member }, team))
+      throw invalidConfig(type, `team ${team} owns namespace ${namespace}, and ${org}/${member} is not in that team`);
   if (untilMs <= x.timeMs || untilMs > x.timeMs + VALID_MAX_MS)
     throw invalidConfig(type, 'tickets must expire within a year');
   const issued = issuedTickets(x.docs).filter((one) => x.timeMs < one.untilMs + KEPT_MS);
@@ -133,8 +142,29 @@ export function ticketProblem(
   if (nowMs >= issued.untilMs) return 'it has expired';
   if (Math.abs(nowMs - use.timeMs) > READY_MS) return 'it was signed more than a minute ago';
   if (issued.spent.some((one) => one.ticket === use.number && one.org === org)) return 'it has already been used';
-  const overdue = breakGlassOf(docs, issued.org).unratified.find(({ isOverdue }) => isOverdue);
-  return overdue && `the committee has not accepted breakglass/${overdue.id}`;
+  if (change === undefined) {
+    // It can be made ready as long as there is some place where the member could use it.
+    const teams = actingTeams(docs).flatMap(({ name, members }) => (members.includes(owner) ? [name] : []));
+    const reasons = [undefined, ...teams].map((team) => overdueReason(docs, issued.org, team));
+    return reasons.includes(undefined) ? undefined : reasons[0];
+  }
+  const policies = readPolicies(docs);
+  const team = ownerOf(policies, change.cluster, change.namespace);
+  if (isOutsider(docs, issued, team)) return `team ${team} owns this namespace, and ${owner} is not in that team`;
+  const unbreakable = unbreakablePolicy(matchedPolicies(policies, change), team);
+  return unbreakable ? `policy ${unbreakable.name} always needs votes` : overdueReason(docs, issued.org, team);
+}
+
+function overdueReason(docs: ReadDocuments, org: OrgId, team: string | undefined): string | undefined {
+  const overdue = breakGlassesOf(docs, org).unratified.find((one) => one.isOverdue && one.team === team);
+  return overdue && `the ${team === undefined ? 'committee has' : 'voters have'} not accepted breakglass/${overdue.id}`;
+}
+
+/** The committee has issued the ticket, so it judges each use. In a team's namespace, the team does so too. */
+function ticketRatifiers(x: Execution, change: ChangeAttributes): Ratifiers {
+  if (x.appVersion < SINCE_VERSION.teams) return {};
+  const team = ownerOf(activePolicies(x), change.cluster, change.namespace);
+  return withOverride(x, { ...teamField(team), needsCommittee: true }, [], change);
 }
 
 /** What is wrong with a use at any time. */
@@ -241,6 +271,7 @@ export function executeTicketUse(
         member: issued.member,
         incident: `ticket ${ticketName(use)}`,
         uses: [leaf],
+        ...ticketRatifiers(x, attributes),
       });
   }
   // Votes may have changed something since. Then the record stays, but does not count as an admission.

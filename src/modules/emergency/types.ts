@@ -21,10 +21,12 @@ export interface BrakePayload extends MemberPayload, Pick<Brake, 'clusters' | 'm
   readonly forMs: number;
 }
 
-/** One person opens break-glass for itself; null closes that of its organisation. Natural key (org, member, nonce). From app version 4 on. */
+/** One person opens break-glass for itself; null closes that of its team or organisation. Natural key (org, member, nonce). From app version 4 on. */
 export interface BreakGlassPayload extends MemberPayload {
   readonly kind: 'breakglass';
   readonly nonce: string;
+  /** The owner of the namespaces. From app version 12 on. */
+  readonly team?: string;
   readonly open: {
     readonly cluster: ClusterId;
     readonly match: readonly Scope[];
@@ -84,8 +86,22 @@ export interface PlannedStop extends PlannedBrake {
   readonly proposal?: number;
 }
 
+/** Whose break-glass it is. Without a team, it is for everything that no team owns. */
+export interface Holder {
+  readonly org: OrgId;
+  readonly team?: string;
+}
+
+/** What decides who ratifies an incident. From app version 12 on. */
+export interface Ratifiers extends Pick<Holder, 'team'> {
+  /** The policies that gave the team the namespaces of the changes. */
+  readonly policies?: readonly string[];
+  /** A change has overridden something that its usual ratifiers may not decide. */
+  readonly needsCommittee?: true;
+}
+
 /** Changes that one person may make without votes. */
-export interface OpenBreakGlass {
+export interface OpenBreakGlass extends Ratifiers {
   /** The record that opened it. */
   readonly id: number;
   readonly member: string;
@@ -109,7 +125,7 @@ export interface IncidentTotal {
 }
 
 /** Stored in the list `ended-breakglass/<org>`, so that its member can learn why it ended, and can continue it. From app version 10 on. */
-export interface EndedBreakGlass extends Pick<OpenBreakGlass, 'id' | 'member' | 'cluster' | 'incident'> {
+export interface EndedBreakGlass extends Pick<OpenBreakGlass, 'id' | 'member' | 'team' | 'cluster' | 'incident'> {
   readonly total: IncidentTotal;
   readonly endedMs: number;
   readonly cause: 'used-up' | 'expired' | 'closed';
@@ -122,8 +138,7 @@ export interface Obstacle {
 }
 
 /** A use of break-glass that the API server may review again. Stored in the list `recent-uses`. From app version 7 on. */
-export interface RecentUse extends Pick<OpenBreakGlass, 'id' | 'member'> {
-  readonly org: OrgId;
+export interface RecentUse extends Holder, Pick<OpenBreakGlass, 'id' | 'member'> {
   readonly untilMs: number;
   /** Equal for all its admission requests. */
   readonly key: string;
@@ -134,7 +149,7 @@ export interface RecentUse extends Pick<OpenBreakGlass, 'id' | 'member'> {
   readonly records: readonly number[];
 }
 
-/** The uses of an organisation's last break-glass that the store may give back. Stored under `refundable/<org>`. */
+/** The uses of a holder's last break-glass that the store may give back. Stored under `refundable/<org>[/<team>]`. */
 export interface Refundable extends Pick<OpenBreakGlass, 'id'> {
   /** The first record of each use. */
   readonly records: readonly number[];
@@ -144,17 +159,22 @@ export interface Refundable extends Pick<OpenBreakGlass, 'id'> {
   readonly exhausted: OpenBreakGlass | null;
 }
 
-/** Changes without votes that the committee has not accepted. */
-export interface Unratified extends Pick<OpenBreakGlass, 'id' | 'member' | 'incident' | 'uses'> {
+/** Changes without votes that no vote has accepted. */
+export interface Unratified extends Ratifiers, Pick<OpenBreakGlass, 'id' | 'member' | 'incident' | 'uses'> {
   readonly proposal: number;
-  /** The committee rejected them or did not decide in time: the organisation may not open break-glass again until a vote accepts them. */
+  /** The voters rejected them or did not decide in time: the holder may not open break-glass again until a vote accepts them. */
   readonly isOverdue?: true;
 }
 
-/** Stored under `breakglass/<org>`. */
+/** The incidents of one holder. */
 export interface BreakGlass {
   readonly open: OpenBreakGlass | null;
   readonly unratified: readonly Unratified[];
+}
+
+/** Stored under `breakglass/<org>`. `unratified` includes the incidents of teams, but `open` does not: read it with `openIn`. */
+export interface BreakGlasses extends BreakGlass {
+  readonly openOfTeams?: readonly OpenBreakGlass[];
 }
 
 /** Changes that one person may make while the chain has no quorum. Stored in the list `tickets`. */

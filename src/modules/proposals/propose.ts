@@ -179,6 +179,8 @@ function configurationDraft(x: Execution, payload: ProposalPayload): Draft {
     votingMs: configPolicy(x.docs).votingMs,
     executionMs: delayOf(x, payload.config),
   };
+  const requirements = alone && configKindOf(x.chain.configKinds, alone).requirements?.(x, alone);
+  if (requirements !== undefined) return { ...draft, requirements };
   const grant = grantOf(payload);
   const signed = (): Draft => ({ ...draft, claims: [claimOf(x, payload, 0)] });
   if (grant !== undefined) return accessTerms(x, signed(), grant);

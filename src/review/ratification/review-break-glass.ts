@@ -1,4 +1,5 @@
 import { counted } from '../../codec/english.ts';
+import { holderName, teamField } from '../../modules/emergency/holders.ts';
 import { breakGlassKey } from '../../modules/emergency/state-keys.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import { scopeText } from '../cluster/scope.ts';
@@ -45,7 +46,7 @@ export async function reviewBreakGlass(
       `${users.join(', ')} has already made these changes, ${why}`,
       ...when(
         context.isPending,
-        `rejecting leaves them in place, and blocks break-glass for ${org} until a later vote accepts them`,
+        `rejecting leaves them in place, and blocks break-glass for ${holderName({ ...waiting, org })} until a later vote accepts them`,
       ),
     ],
     objects: { ...objects, unstored: [...new Set(unstored.map(unstoredLine))] },
@@ -72,6 +73,7 @@ async function permissionAt(context: ReviewContext, index: number): Promise<Reco
   return {
     incident,
     openedBy: `${payload.org}/${payload.member}`,
+    ...teamField(payload.team),
     openedFor: `initially ${counted(uses, 'change')} of ${scopeText(match)} on ${cluster} within ${exactDuration(forMs)}`,
   };
 }

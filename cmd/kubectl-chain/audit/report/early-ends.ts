@@ -1,6 +1,7 @@
 import type { LoggedRecord } from '../../../../src/client/log-range.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { engagedBrake } from '../../../../src/modules/emergency/brake.ts';
+import { holderId } from '../../../../src/modules/emergency/holders.ts';
 import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import type { Decisions } from './decisions.ts';
 import { type Row } from './row.ts';
@@ -11,6 +12,8 @@ export class EarlyEnds {
   readonly #closings: { readonly what: string; readonly timeMs: number; readonly brake?: string }[] = [];
   /** By the version that a vote names: colleagues can have a brake each, and a vote releases only one. */
   readonly #brakeAuthors = new Map<string, string>();
+  /** By the id of the incident: closing the break-glass of one team leaves the others open. */
+  readonly #holders = new Map<number, string>();
 
   constructor(decisions: Decisions) {
     this.#decisions = decisions;
@@ -20,12 +23,13 @@ export class EarlyEnds {
   }
 
   /** Only for records that the chain accepted. */
-  add({ transaction: { payload } }: LoggedRecord, timeMs: number): void {
+  add({ index, transaction: { payload } }: LoggedRecord, timeMs: number): void {
     if (payload.kind === 'brake')
       this.#brakeAuthors.set(versionOf(engagedBrake(payload, timeMs)), `${payload.org}/${payload.member}`);
     if (payload.kind === 'access-close') this.#closings.push({ what: `access ${payload.proposal}`, timeMs });
-    if (payload.kind === 'breakglass' && payload.open === null)
-      this.#closings.push({ what: `break-glass ${payload.org}`, timeMs });
+    if (payload.kind !== 'breakglass') return;
+    if (payload.open === null) this.#closings.push({ what: `break-glass ${holderId(payload)}`, timeMs });
+    else this.#holders.set(payload.open.continues ?? index, holderId(payload));
   }
 
   /** Call this after all records were added. */
@@ -34,7 +38,7 @@ export class EarlyEnds {
     if (until === undefined || until === null) return row;
     // The row of a planned brake has its real end, and the release of its author's own brake does not move that.
     if (exception === 'brake' && row.type === 'event' && proposal !== null) return row;
-    const what = `${exception} ${exception === 'access' ? proposal : author.split('/')[0]}`;
+    const what = `${exception} ${exception === 'access' ? proposal : (this.#holders.get(incident) ?? author.split('/')[0])}`;
     const own = this.#closings.filter(({ brake = '' }) => (this.#brakeAuthors.get(brake) ?? author) === author);
     const endMs = Math.min(
       ...(this.#decisions.breakGlassEnds.get(incident) ?? []).filter((ms) => ms >= Date.parse(time)),

@@ -45,7 +45,7 @@ export function eventsIn(
         incident: continues ?? record,
         until: timeOf(timeMs + forMs),
         cluster,
-        object: `break-glass ${continues === undefined ? 'opened' : 'continued'} for ${scopeText(match)}`,
+        object: `break-glass${payload.team === undefined ? '' : ` of team ${payload.team}`} ${continues === undefined ? 'opened' : 'continued'} for ${scopeText(match)}`,
         reason: incident,
         notes: [`for at most ${counted(uses, 'change')}, until ${timeText(timeMs + forMs)} at the latest`],
       });

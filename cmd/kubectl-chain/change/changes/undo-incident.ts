@@ -1,6 +1,7 @@
 /** `propose change --undo breakglass/ID` and `--undo finding/ID`: the reverse of what their ratification shows. */
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
+import { incidentsIn } from '../../../../src/modules/emergency/holders.ts';
 import { breakGlassKey } from '../../../../src/modules/emergency/state-keys.ts';
 import { FINDING_OBJECTS_MAX } from '../../../../src/schema/limits.ts';
 import { readUses, storedWrites } from '../../../../src/review/ratification/break-glass-steps.ts';
@@ -83,9 +84,7 @@ async function ofBreakGlass(session: Session, identity: Identity, word: string):
   const glasses = await evaluateOnState(session.reader, (docs) =>
     (docs.get(KEY.orgs) ?? []).flatMap((org) => docs.get(breakGlassKey(org)) ?? []),
   );
-  const found = glasses
-    .flatMap(({ open, unratified }) => [...unratified, ...(open ? [open] : [])])
-    .find(({ id }) => word === `breakglass/${id}`);
+  const found = glasses.flatMap(incidentsIn).find(({ id }) => word === `breakglass/${id}`);
   if (found === undefined) throw new ChainError('CLI_NOT_FOUND', { what: `${word} among those that are not ratified` });
   return { leaf: found.id, steps: await storedWrites(session, await readUses(session, identity, found.uses)) };
 }

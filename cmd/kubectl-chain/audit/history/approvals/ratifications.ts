@@ -1,6 +1,7 @@
 /** What voters said afterwards about a change that was made without votes, for `audit` and the report alike. */
 import { timeOf } from '../../../../../src/client/time-text.ts';
-import type { BreakGlass } from '../../../../../src/modules/emergency/types.ts';
+import { openIn } from '../../../../../src/modules/emergency/holders.ts';
+import type { BreakGlasses } from '../../../../../src/modules/emergency/types.ts';
 import type { Finding } from '../../../../../src/modules/findings/types.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
 import { approversOf, inForceMs, reasonOf, type Approver } from './approvers.ts';
@@ -34,10 +35,11 @@ export interface FindingOutcome {
   readonly reason: string;
 }
 
-/** By the index of the record: the uses of a break-glass that is still open. */
-export function openUses(glass: BreakGlass | undefined): readonly (readonly [number, EmergencyUse])[] {
-  const { uses = [], id = 0, incident = '' } = glass?.open ?? {};
-  return uses.map((use) => [use, { id, incident, ratification: NOT_OPENED }]);
+/** By the index of the record: the uses of each break-glass that is still open. */
+export function openUses(all: BreakGlasses | undefined): readonly (readonly [number, EmergencyUse])[] {
+  return (all === undefined ? [] : openIn(all)).flatMap(({ uses, id, incident }) =>
+    uses.map((use) => [use, { id, incident, ratification: NOT_OPENED }] as const),
+  );
 }
 
 /** The votes on each emergency, by its id, oldest first. */
