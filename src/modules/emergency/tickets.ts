@@ -161,9 +161,11 @@ function overdueReason(docs: ReadDocuments, org: OrgId, team: string | undefined
 }
 
 /** The committee has issued the ticket, so it judges each use. In a team's namespace, the team does so too. */
-function ticketRatifiers(x: Execution, change: ChangeAttributes): Ratifiers {
+function ticketRatifiers(x: Execution, issued: Tickets, change: ChangeAttributes): Ratifiers {
   if (x.appVersion < SINCE_VERSION.teams) return {};
   const team = ownerOf(activePolicies(x), change.cluster, change.namespace);
+  // An outsider's use must not block the team's break-glass.
+  if (isOutsider(x.docs, issued, team)) return { needsCommittee: true };
   return withOverride(x, { ...teamField(team), needsCommittee: true }, [], change);
 }
 
@@ -271,7 +273,7 @@ export function executeTicketUse(
         member: issued.member,
         incident: `ticket ${ticketName(use)}`,
         uses: [leaf],
-        ...ticketRatifiers(x, attributes),
+        ...ticketRatifiers(x, issued, attributes),
       });
   }
   // Votes may have changed something since. Then the record stays, but does not count as an admission.
