@@ -94,6 +94,8 @@ export interface ChainOptions {
   readonly appVersion?: number;
   /** The only ones that the gate of its cluster covers. */
   readonly namespaces?: readonly string[];
+  /** Its cluster is kept in the store. */
+  readonly hasStore?: boolean;
 }
 
 /** Organisations with two members who vote (`ann`, `bob`) and a watcher who does not (`eve`). */
@@ -131,6 +133,7 @@ export function genesisOf(options: ChainOptions = {}): Genesis {
       },
     ],
     bindings: names.map((name) => ({ cluster: CLUSTER, user: `ann@${name}`, org: name as OrgId, member: 'ann' })),
+    ...(options.hasStore && { store: { cluster: CLUSTER } }),
     policies: options.policies ?? [{ name: 'production', spec: POLICY }],
     configPolicy: { rule: 'majority', delayMs: 0, votingMs: HOUR_MS, ...options.configPolicy },
     params: {

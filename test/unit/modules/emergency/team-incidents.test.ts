@@ -1,11 +1,14 @@
 import { describe, expect, test } from 'vitest';
+import { upgradeMark } from '../../../../src/ledger/app-version.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { CLUSTER, type TestChain } from '../../state-machine/test-chain.ts';
+import { changeOf, CLUSTER, sha256, type TestChain } from '../../state-machine/test-chain.ts';
+import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import { ALPHA, company, decideBy, newestProposal } from '../committee/company.ts';
 import { withRoles } from '../committee/member-keys.ts';
 import { ballots, committee, FOUNDERS, owned, teamOfAlpha, twoTeams } from '../committee/two-teams.ts';
 import { engageBrake, HOUR_MS, planOf } from './acts.ts';
+import { issue, use } from './tickets.ts';
 import { deploymentsIn, onCall, policyOn } from './teams-on-call.ts';
 
 const DONE = 'DONE OK';
@@ -89,7 +92,7 @@ describe("a team's break-glass", () => {
   test('opens for a member of the committee while it has stepped in', () => {
     const { chain, open, write } = onCall();
     const config = [{ type: 'step-in', team: 'pay', forMs: HOUR_MS / 2 }] as const;
-    chain.run({ ...chain.configuration('alpha', config, 'ann'), reason: 'nobody answers' });
+    chain.run({ ...configProposal(config, 'step in', 'nobody answers'), org: ALPHA, member: 'ann' });
     ballots(chain, newestProposal(chain), ['ann', 'bob']);
     expect([open('ann', 'pay', { uses: 5 }), write('ann', 'pay')]).toEqual([DONE, true]);
     chain.advance(HOUR_MS / 2).block();
@@ -97,7 +100,7 @@ describe("a team's break-glass", () => {
   });
 
   test('gets back a use that the store refused, while another team makes changes too', () => {
-    const { chain, open, write, opened } = onCall(twoTeams({ store: { cluster: CLUSTER } }));
+    const { chain, open, write, opened } = onCall(twoTeams({ hasStore: true }));
     expect([open('ian', 'pay'), open('sam', 'shop', { uses: 5 })]).toEqual([DONE, DONE]);
     const [pay] = opened();
     expect([write('ian', 'pay'), write('sam', 'shop')]).toEqual([true, true]);
@@ -212,9 +215,61 @@ describe('an incident outside of the teams', () => {
     const { chain, night, open, write, all } = onCall(company(undefined, { appVersion: 11, policies: [{ name: 'misc', spec }] }));
     night('cat', undefined);
     expect([open('cat', undefined, { uses: 2 }), write('cat', 'misc')]).toEqual([DONE, true]);
-    configure(chain, UPGRADE);
+    configure(chain, { type: 'tombstone', body: upgradeMark(sha256, 12), replaces: null });
     configure(chain, committee(chain, 'ann', 'bob'));
     expect(write('cat', 'misc')).toBe(true);
     expect(all().unratified.map(({ proposal }) => statesAfter(chain, proposal, 'ann', 'bob')[1])).toEqual(['EXECUTED', 'EXECUTED']);
+  });
+});
+
+describe('a ticket', () => {
+  /** Sam of team shop has tickets for all namespaces. */
+  function ticketed() {
+    const calls = onCall();
+    const { chain } = calls;
+    configure(chain, policyOn('misc', 'misc'));
+    chain.configure('alpha', [issue({ member: 'sam', match: deploymentsIn() })]);
+    const id = newestProposal(chain);
+    ballots(chain, id, ['ann', 'bob']);
+    const ticket = (number: number) => use(chain, { id, number, orgs: [ALPHA] }, 'sam of alpha');
+    const change = (namespace: string) => changeOf('fix', { namespace, user: 'sam@alpha' });
+    const request = () => ({ cluster: CLUSTER, user: 'sam@alpha', org: ALPHA, nowMs: chain.nowMs });
+    return {
+      ...calls,
+      admits: (namespace?: string): boolean =>
+        chain.app.ticketProblem(request(), ticket(2), namespace === undefined ? undefined : change(namespace).attributes) === undefined,
+      record(namespace: string): string {
+        const attestation = { ...change(namespace), admissionUid: 'review' };
+        return chain.verdict({ kind: 'mutation', node: 'alpha' as ValidatorId, attestation, ticket: ticket(1) });
+      },
+    };
+  }
+
+  test("is neither issued for another team's namespace nor admitted there, nor under a policy of the committee", () => {
+    const { chain, admits } = ticketed();
+    configure(chain, policyOn('tools', 'tools', { approvals: 1, committee: true }));
+    expect(['shop', 'misc', 'pay', 'tools'].map(admits)).toEqual([true, true, false, false]);
+    const forPay = issue({ member: 'sam', match: deploymentsIn('pay') });
+    expect(chain.configure('alpha', [forPay])).toContain('GOVERNANCE_CONFIG_INVALID');
+  });
+
+  test("is blocked by a rejected incident only in that incident's namespaces", () => {
+    const { chain, night, admits } = ticketed();
+    ballots(chain, night('sam', undefined), ['ann', 'bob'], 'reject');
+    expect([undefined, 'shop', 'misc'].map(admits)).toEqual([true, true, false]);
+    ballots(chain, night('sam', 'shop'), ['sue'], 'reject');
+    expect([undefined, 'shop'].map(admits)).toEqual([false, false]);
+  });
+
+  test("that was used in a team's namespace is ratified by the team and the committee", () => {
+    const { chain, record, waiting } = ticketed();
+    expect(record('shop')).toBe('ADMITTED GOVERNANCE_BREAK_GLASS');
+    expect(statesAfter(chain, waiting('shop').proposal, 'ann', 'bob', 'sue')).toEqual(['OPEN', 'OPEN', 'EXECUTED']);
+  });
+
+  test("that a node has admitted in another team's namespace still reaches the log, and goes to the committee", () => {
+    const { chain, record, waiting } = ticketed();
+    expect(record('pay')).toBe('ADMITTED GOVERNANCE_BREAK_GLASS');
+    expect(statesAfter(chain, waiting().proposal, 'sue', 'ian', 'ann', 'bob')).toEqual(['OPEN', 'OPEN', 'OPEN', 'EXECUTED']);
   });
 });
