@@ -37,7 +37,9 @@ test("the command in a refusal opens the break-glass of the namespace's team, an
   expect([pay?.team, shop?.team]).toEqual(['pay', 'shop']);
 
   expect((await run('sam', `breakglass close ${pay?.id}`)).err).toContain('only the team, the committee and operators');
-  expect((await run('ann', 'breakglass close')).err).toContain(`kubectl chain breakglass close ${shop?.id} # sam of team shop`);
+  expect((await run('ann', 'breakglass close')).err).toContain(
+    `kubectl chain breakglass close ${shop?.id} # sam of team shop`,
+  );
   expect(await run('joy', 'breakglass close --yes')).toMatchObject({
     out: `breakglass/${pay?.id} closed\n`,
     err: expect.stringContaining('kubectl chain approve 3'),
@@ -81,10 +83,15 @@ test('status and the notices name the team of each incident, and a rejected one 
   open('ann');
   expect(JSON.parse((await world.run('status', '-o=json')).out)).toMatchObject({
     breakGlass: [{ member: 'ann' }, { member: 'ian', team: 'pay' }],
-    ratifications: [{ team: 'shop', overdue: true }, { team: 'pay', overdue: false }],
+    ratifications: [
+      { team: 'shop', overdue: true },
+      { team: 'pay', overdue: false },
+    ],
   });
   const { out, err } = await world.run('status');
-  expect(`${out} ${err}`.replace(/\s+/g, ' ')).toMatch(/ian of team pay opened break-glass.*so team shop cannot open break-glass/);
+  expect(`${out} ${err}`.replace(/\s+/g, ' ')).toMatch(
+    /ian of team pay opened break-glass.*so team shop cannot open break-glass/,
+  );
   const notices = [...emergenciesOf(chain.app, ALPHA, chain.nowMs, () => []).values()];
   expect(notices.map(({ eventType, message }) => [eventType, message().data['team']])).toEqual([
     ['open', undefined],

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { upgradeMark } from '../../../../src/ledger/app-version.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { changeOf, CLUSTER, sha256, type TestChain } from '../../state-machine/test-chain.ts';
+import { changeOf, CLUSTER, sha256, signerOf, type TestChain } from '../../state-machine/test-chain.ts';
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import { ALPHA, company, decideBy, newestProposal } from '../committee/company.ts';
 import { withRoles } from '../committee/member-keys.ts';
@@ -26,12 +26,16 @@ const statesAfter = (chain: TestChain, id: number, ...people: readonly string[])
   });
 
 const freeze = (chain: TestChain, who: string): string =>
-  chain.verdict({ kind: 'key-freeze', org: ALPHA, member: 'ann', who });
+  chain.verdict({ kind: 'key-freeze', org: ALPHA, member: 'ann', who, key: signerOf(`${who} of alpha`).publicKey });
 
 describe("a team's break-glass", () => {
   test('is open beside those of another team and of the organisation, and each ends by itself', () => {
     const { chain, open, close, opened, write } = onCall();
-    const verdicts = [open('ian', 'pay', { uses: 5 }), open('sam', 'shop', { forMs: 2 * HOUR_MS, uses: 5 }), open('ann')];
+    const verdicts = [
+      open('ian', 'pay', { uses: 5 }),
+      open('sam', 'shop', { forMs: 2 * HOUR_MS, uses: 5 }),
+      open('ann'),
+    ];
     expect([...verdicts, open('joy', 'pay')]).toEqual([DONE, DONE, DONE, REFUSED]);
     expect(chain.app.emergencies()).toMatchObject({ breakglass: 3 });
     expect([close('ann'), write('ian', 'pay'), write('sam', 'shop')]).toEqual([DONE, true, true]);
@@ -58,7 +62,12 @@ describe("a team's break-glass", () => {
   test("is the only one that admits a change in the team's namespace", () => {
     const { chain, open, write } = onCall();
     configure(chain, policyOn('all', '*'));
-    expect([open('ian'), write('ian', 'pay'), write('ian', 'shop'), write('ian', 'misc')]).toEqual([DONE, false, false, true]);
+    expect([open('ian'), write('ian', 'pay'), write('ian', 'shop'), write('ian', 'misc')]).toEqual([
+      DONE,
+      false,
+      false,
+      true,
+    ]);
   });
 
   test('admits nothing more, not even a repeated request, once its member has left the team', () => {
@@ -73,12 +82,21 @@ describe("a team's break-glass", () => {
     const { chain, open, write } = onCall();
     const require = { approvals: 1, committee: true };
     configure(chain, policyOn('guard', 'pay', require), policyOn('tools', 'tools', require));
-    expect([open('ian', 'pay'), open('sam'), write('ian', 'pay'), write('sam', 'tools')]).toEqual([DONE, DONE, false, false]);
+    expect([open('ian', 'pay'), open('sam'), write('ian', 'pay'), write('sam', 'tools')]).toEqual([
+      DONE,
+      DONE,
+      false,
+      false,
+    ]);
   });
 
   test('is closed by the team, the committee or an operator, but not by another team', () => {
     const { chain, open, close } = onCall();
-    configure(chain, withRoles(chain, 'alpha', 'sue', ['member', 'operator']), withRoles(chain, 'alpha', 'cat', ['member']));
+    configure(
+      chain,
+      withRoles(chain, 'alpha', 'sue', ['member', 'operator']),
+      withRoles(chain, 'alpha', 'cat', ['member']),
+    );
     const verdicts = ['joy', 'cat', 'sue', 'sam'].map((member) => open('ian', 'pay') && close(member, 'pay'));
     expect(verdicts).toEqual([DONE, DONE, DONE, REFUSED]);
   });
@@ -118,7 +136,10 @@ describe("a team's incident", () => {
   test('is ratified by one other member of the team, and by nobody else', () => {
     const { chain, night, all } = onCall();
     const id = night('ian', 'pay');
-    expect(statesAfter(chain, id, 'ian', 'sam', 'sue', 'ann', 'bob', 'joy')).toEqual([...Array(5).fill('OPEN'), 'EXECUTED']);
+    expect(statesAfter(chain, id, 'ian', 'sam', 'sue', 'ann', 'bob', 'joy')).toEqual([
+      ...Array(5).fill('OPEN'),
+      'EXECUTED',
+    ]);
     expect(all()).toEqual({ open: null, unratified: [] });
   });
 
@@ -134,7 +155,12 @@ describe("a team's incident", () => {
     const { chain, night, open, ratification } = onCall();
     const id = night('sam', 'shop');
     ballots(chain, id, ['sue'], 'reject');
-    expect([chain.state(id), open('sue', 'shop'), open('ian', 'pay'), open('sam')]).toEqual(['REJECTED', REFUSED, DONE, DONE]);
+    expect([chain.state(id), open('sue', 'shop'), open('ian', 'pay'), open('sam')]).toEqual([
+      'REJECTED',
+      REFUSED,
+      DONE,
+      DONE,
+    ]);
     expect(decideBy(chain, ['sam', 'ian', 'joy', ...FOUNDERS], ratification('shop'))).toBe('OPEN');
     expect([...statesAfter(chain, newestProposal(chain), 'sue'), open('sue', 'shop')]).toEqual(['EXECUTED', DONE]);
   });
@@ -171,7 +197,12 @@ describe("a team's incident", () => {
   test("goes to the committee if the only teammate's key is frozen", () => {
     const { chain, night } = onCall();
     freeze(chain, 'sue');
-    expect(statesAfter(chain, night('sam', 'shop'), 'ian', 'joy', 'ann', 'bob')).toEqual(['OPEN', 'OPEN', 'OPEN', 'EXECUTED']);
+    expect(statesAfter(chain, night('sam', 'shop'), 'ian', 'joy', 'ann', 'bob')).toEqual([
+      'OPEN',
+      'OPEN',
+      'OPEN',
+      'EXECUTED',
+    ]);
   });
 
   test.each<[string, (chain: TestChain) => ConfigChange]>([
@@ -182,7 +213,12 @@ describe("a team's incident", () => {
     night('sam', 'shop');
     configure(chain, change(chain));
     expect(waiting('shop').isOverdue).toBeUndefined();
-    expect(statesAfter(chain, waiting('shop').proposal, 'ian', 'joy', 'ann', 'bob')).toEqual(['OPEN', 'OPEN', 'OPEN', 'EXECUTED']);
+    expect(statesAfter(chain, waiting('shop').proposal, 'ian', 'joy', 'ann', 'bob')).toEqual([
+      'OPEN',
+      'OPEN',
+      'OPEN',
+      'EXECUTED',
+    ]);
   });
 });
 
@@ -191,7 +227,12 @@ describe('an incident outside of the teams', () => {
     const { chain, night } = onCall();
     configure(chain, policyOn('misc', 'misc'), policyOn('data', 'data', { approvers: [{ teams: ['pay'] }] }));
     expect(statesAfter(chain, night('sam', undefined), 'sam', 'sue', 'ian')).toEqual(['OPEN', 'OPEN', 'EXECUTED']);
-    expect(statesAfter(chain, night('sam', undefined, 'data'), 'sue', 'ian', 'ann', 'bob')).toEqual(['OPEN', 'OPEN', 'OPEN', 'EXECUTED']);
+    expect(statesAfter(chain, night('sam', undefined, 'data'), 'sue', 'ian', 'ann', 'bob')).toEqual([
+      'OPEN',
+      'OPEN',
+      'OPEN',
+      'EXECUTED',
+    ]);
   });
 
   test('goes to the other voters if its actor is the whole committee', () => {
@@ -205,20 +246,27 @@ describe('an incident outside of the teams', () => {
     configure(chain, policyOn('misc', 'misc'));
     expect([open('sam', undefined, { uses: 5 }), write('sam', 'misc')]).toEqual([DONE, true]);
     configure(chain, owned(chain, 'misc', 'shop'));
-    expect([write('sam', 'misc'), open('sam', 'shop', { match: deploymentsIn('misc') }), write('sam', 'misc')]).toEqual([false, DONE, true]);
+    expect([write('sam', 'misc'), open('sam', 'shop', { match: deploymentsIn('misc') }), write('sam', 'misc')]).toEqual(
+      [false, DONE, true],
+    );
     close('sam');
     expect(statesAfter(chain, waiting().proposal, 'ann', 'bob')).toEqual(['OPEN', 'EXECUTED']);
   });
 
   test('P9 that is open or waiting at the upgrade goes on, and is ratified', () => {
     const spec = { clusters: ['*'], match: [{ namespaces: ['misc'] }], require: { approvals: 1 } };
-    const { chain, night, open, write, all } = onCall(company(undefined, { appVersion: 11, policies: [{ name: 'misc', spec }] }));
+    const { chain, night, open, write, all } = onCall(
+      company(undefined, { appVersion: 11, policies: [{ name: 'misc', spec }] }),
+    );
     night('cat', undefined);
     expect([open('cat', undefined, { uses: 2 }), write('cat', 'misc')]).toEqual([DONE, true]);
     configure(chain, { type: 'tombstone', body: upgradeMark(sha256, 12), replaces: null });
     configure(chain, committee(chain, 'ann', 'bob'));
     expect(write('cat', 'misc')).toBe(true);
-    expect(all().unratified.map(({ proposal }) => statesAfter(chain, proposal, 'ann', 'bob')[1])).toEqual(['EXECUTED', 'EXECUTED']);
+    expect(all().unratified.map(({ proposal }) => statesAfter(chain, proposal, 'ann', 'bob')[1])).toEqual([
+      'EXECUTED',
+      'EXECUTED',
+    ]);
   });
 });
 
@@ -237,8 +285,12 @@ describe('a ticket', () => {
     return {
       ...calls,
       admits: (namespace?: string): boolean =>
-        chain.app.ticketProblem(request(), ticket(2), namespace === undefined ? undefined : change(namespace).attributes) === undefined,
-      record(namespace: string): string {
+        chain.app.ticketProblem(
+          request(),
+          ticket(2),
+          namespace === undefined ? undefined : change(namespace).attributes,
+        ) === undefined,
+      record: (namespace: string): string => {
         const attestation = { ...change(namespace), admissionUid: 'review' };
         return chain.verdict({ kind: 'mutation', node: 'alpha' as ValidatorId, attestation, ticket: ticket(1) });
       },
@@ -270,6 +322,11 @@ describe('a ticket', () => {
   test("that a node has admitted in another team's namespace still reaches the log, and goes to the committee", () => {
     const { chain, record, waiting } = ticketed();
     expect(record('pay')).toBe('ADMITTED GOVERNANCE_BREAK_GLASS');
-    expect(statesAfter(chain, waiting().proposal, 'sue', 'ian', 'ann', 'bob')).toEqual(['OPEN', 'OPEN', 'OPEN', 'EXECUTED']);
+    expect(statesAfter(chain, waiting().proposal, 'sue', 'ian', 'ann', 'bob')).toEqual([
+      'OPEN',
+      'OPEN',
+      'OPEN',
+      'EXECUTED',
+    ]);
   });
 });

@@ -40,12 +40,12 @@ export function onCall(chain: TestChain = twoTeams()) {
     opened: () => openIn(all()),
     close: (member: string, team?: string): string => chain.verdict({ ...signed(member, team), open: null }),
     /** A whole incident. Returns the proposal that ratifies it. */
-    night(member: string, team: string | undefined, namespace = team ?? 'misc'): number {
+    night: (member: string, team: string | undefined, namespace = team ?? 'misc'): number => {
       const verdict = open(member, team);
       if (verdict !== 'DONE OK' || !write(member, namespace)) throw new Error(`there was no incident: ${verdict}`);
       return waiting(team).proposal;
     },
-    ratification(team?: string): ConfigChange {
+    ratification: (team?: string): ConfigChange => {
       const { id, uses } = waiting(team);
       return { type: 'breakglass-ratify', org: ALPHA, id, uses };
     },
