@@ -45,12 +45,17 @@ export function checkStaffed(
   }
 }
 
-/** The policies that no author can meet, since an approver was removed. */
+/** The policies that `checkStaffed` would refuse, since an approver was removed. */
 export const unstaffedPolicies = <P extends NamedSpec>(
   policies: readonly P[],
   orgs: readonly Organisation[],
   teams: readonly Team[],
-): readonly P[] => failing(policies, (require) => possibleAuthors(orgs).some(approvableTest(require, orgs, teams)));
+): readonly P[] =>
+  failing(policies, (require) => {
+    const isApprovable = approvableTest(require, orgs, teams);
+    // A team of one could still approve an outsider's change, with the author in the second seat.
+    return isApprovable() && possibleAuthors(orgs).some(isApprovable);
+  });
 
 /** The policies with named approvers that fail the test. All namespaces of a team have the same requirement, so each is tested once. */
 function failing<P extends NamedSpec>(
