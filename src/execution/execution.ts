@@ -55,9 +55,7 @@ export interface ConfigKind<C> {
   readonly requirements?: (x: Execution, change: C) => readonly Requirement[];
   /** Organisations whose yes it needs besides the usual votes, because it can cost them money. */
   readonly requiredOrgs: 'none' | ((x: Execution, change: C) => readonly OrgId[]);
-  /** For a ratification: the member (`ORG/NAME`) whose own acts it judges. He has no ballot. */
-  readonly recused?: (x: Execution, change: C) => readonly string[];
-  /** The same, if the chain knows only who may have acted. See `partyTerms`. */
+  /** For a ratification: the members (`ORG/NAME`) who may have made the changes. See `partyTerms`. */
   readonly suspected?: (x: Execution, change: C) => readonly string[];
   /** Whether it must be the only change of its proposal. */
   readonly isAlone: boolean;

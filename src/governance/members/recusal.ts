@@ -29,15 +29,14 @@ export const ballotsAbout = (org: Organisation, subject: Person): number =>
   Math.min(org.votesRequired, Math.max(BALLOTS_ABOUT_MEMBER_MIN, committeeBesides(org, subject).length));
 
 /**
- * What the requirement of a ratification says about those who acted, or may have. Suspects have no ballot if the others are enough. Otherwise all vote,
+ * What the requirement of a ratification says about those who may have acted. Suspects have no ballot if the others are enough. Otherwise all vote,
  * and one more must approve than usual: so the usual number approve besides the one who acted, whoever that is.
  */
 export function partyTerms(
   orgs: readonly Organisation[],
-  actors: readonly string[],
   suspects: readonly string[],
 ): Pick<Requirement, 'recused' | 'suspected'> {
-  const [recused, suspected] = [[...actors], [] as string[]];
+  const [recused, suspected] = [[] as string[], [] as string[]];
   for (const org of orgs) {
     const own = voters(org)
       .map(({ name }) => idOf({ org: org.name, member: name }))

@@ -11,7 +11,6 @@ import { done, type Execution, type Outcome } from '../../execution/execution.ts
 import { orgKey } from '../../execution/state-keys.ts';
 import { liveProposalIds, othersOfRelease, proposalById, saveProposal } from '../proposals/proposals.ts';
 import { recount, revokeIfLost, settle } from '../proposals/settle.ts';
-import type { Person } from '../../governance/author.ts';
 import { isLeaver } from '../../governance/members/leavers.ts';
 import { checkAbleToVote } from './able-to-vote.ts';
 

@@ -144,13 +144,14 @@ function configurationDraft(x: Execution, payload: ProposalPayload): Draft {
     const { requiredOrgs } = configKindOf(x.chain.configKinds, change);
     return requiredOrgs === 'none' ? [] : requiredOrgs(x, change);
   });
-  const parties = (kind: 'recused' | 'suspected'): readonly string[] =>
-    payload.config.flatMap((change) => configKindOf(x.chain.configKinds, change)[kind]?.(x, change) ?? []);
+  const suspects = payload.config.flatMap(
+    (change) => configKindOf(x.chain.configKinds, change).suspected?.(x, change) ?? [],
+  );
   const alone = payload.config.find((change) => configKindOf(x.chain.configKinds, change).isAlone);
   if (payload.config.length > 1 && alone !== undefined)
     throw invalidConfig(alone.type, 'it must be the only change in its proposal');
   // Otherwise a ratification would take the ballots of those on call from any other change.
-  if (parties('suspected').length > 0 && payload.config.some(({ type }) => type !== 'finding-ratify'))
+  if (suspects.length > 0 && payload.config.some(({ type }) => type !== 'finding-ratify'))
     throw invalidConfig(
       'finding-ratify',
       'a finding that may be a repair during an outage cannot be ratified together with other kinds of change',
@@ -169,7 +170,7 @@ function configurationDraft(x: Execution, payload: ProposalPayload): Draft {
         ...votesForKeys(x, payload.config, requirement),
         requiredOrgs: [...new Set(required)].sort(),
         ...subjectTerms(x, payload.config),
-        ...partyTerms(electorateOf(organisations(x.docs), requirement), parties('recused'), parties('suspected')),
+        ...partyTerms(electorateOf(organisations(x.docs), requirement), suspects),
       },
     ],
     details: '',

@@ -2,10 +2,10 @@ import { describe, expect, test } from 'vitest';
 import { upgradeMark } from '../../../../src/ledger/app-version.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { changeOf, CLUSTER, sha256, signerOf, type TestChain } from '../../state-machine/test-chain.ts';
+import { changeOf, CLUSTER, sha256, type TestChain } from '../../state-machine/test-chain.ts';
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import { ALPHA, company, decideBy, newestProposal } from '../committee/company.ts';
-import { withRoles } from '../committee/member-keys.ts';
+import { freeze, withRoles } from '../committee/member-keys.ts';
 import { ballots, committee, FOUNDERS, owned, teamOfAlpha, twoTeams } from '../committee/two-teams.ts';
 import { engageBrake, HOUR_MS, planOf } from './acts.ts';
 import { issue, use } from './tickets.ts';
@@ -24,9 +24,6 @@ const statesAfter = (chain: TestChain, id: number, ...people: readonly string[])
     ballots(chain, id, [member]);
     return chain.state(id);
   });
-
-const freeze = (chain: TestChain, who: string): string =>
-  chain.verdict({ kind: 'key-freeze', org: ALPHA, member: 'ann', who, key: signerOf(`${who} of alpha`).publicKey });
 
 describe("a team's break-glass", () => {
   test('is open beside those of another team and of the organisation, and each ends by itself', () => {
@@ -103,7 +100,9 @@ describe("a team's break-glass", () => {
 
   test("ends when its member's key is frozen, as does each other one of that member", () => {
     const { chain, open, opened } = onCall();
-    expect([open('ian', 'pay'), open('ian'), open('sam', 'shop'), freeze(chain, 'ian')]).toEqual(Array(4).fill(DONE));
+    expect([open('ian', 'pay'), open('ian'), open('sam', 'shop'), freeze(chain, 'alpha', 'ian', 'ann')]).toEqual(
+      Array(4).fill(DONE),
+    );
     expect(opened()).toMatchObject([{ member: 'sam' }]);
   });
 
@@ -196,7 +195,7 @@ describe("a team's incident", () => {
 
   test("goes to the committee if the only teammate's key is frozen", () => {
     const { chain, night } = onCall();
-    freeze(chain, 'sue');
+    expect(freeze(chain, 'alpha', 'sue', 'ann')).toBe(DONE);
     expect(statesAfter(chain, night('sam', 'shop'), 'ian', 'joy', 'ann', 'bob')).toEqual([
       'OPEN',
       'OPEN',
