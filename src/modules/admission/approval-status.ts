@@ -29,7 +29,7 @@ import { reviewedForms, type ReviewedForm } from './results/reviewed-forms.ts';
 import { objectOf } from './results/leads-to.ts';
 import { callerOf, scopedDigest } from '../../codec/caller.ts';
 import { asksSameTeams } from '../../governance/teams/owners.ts';
-import { standingRejection } from '../proposals/rejections.ts';
+import { bindsOwners, standingRejection } from '../proposals/rejections.ts';
 import { heldFor, type HeldDigest } from './held-digest.ts';
 import { secondStepOf } from './recreation.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
@@ -277,7 +277,7 @@ function unproposedStatus(
     ({ attributes, digest }) =>
       standingRejection(docs, scopedDigest(sha256, boundDigest(digest, binding), callerOf(attributes)), timeMs) ?? [],
   );
-  const proposal = rejected.find(({ requirements }) => asksSameTeams(requirements, requirementsOf(matched)));
+  const proposal = rejected.find((one) => bindsOwners(one, matched));
   return proposal === undefined ? { kind: 'unproposed', binding } : { kind: 'rejected', binding, proposal };
 }
 

@@ -4,7 +4,10 @@ import { addDue } from '../../execution/due.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { KEY } from '../../execution/state-keys.ts';
 import { currentVotes } from '../../governance/progress/later-votes.ts';
+import type { Policy } from '../../governance/policy.ts';
+import { ofPolicies, requirementsOf } from '../../governance/requirement.ts';
 import { asksSameTeams } from '../../governance/teams/owners.ts';
+import { idOf, membersNamed } from '../../governance/teams/roster.ts';
 import type { Hash, StateKey } from '../../types/brand.ts';
 import type { ChainParams } from '../../types/chain.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
@@ -30,6 +33,21 @@ export function standingRejection(docs: ReadDocuments, digest: Hash, timeMs: num
   const id = rejectedIn(docs, rejectedKey(digest));
   const proposal = id === undefined ? undefined : readProposal(docs, id);
   return timeMs < (proposal?.rejectedUntilMs ?? 0) ? proposal : undefined;
+}
+
+/**
+ * Whether a rejection stands for a change that these policies match. Where a team owns one, it must be the team's own, or
+ * that of a vote under these policies alone: a proposer can add any policy, and have its voters reject the change.
+ */
+export function bindsOwners(rejected: Proposal, matched: readonly Policy[]): boolean {
+  const teams = matched.flatMap(({ spec }) => spec.owner ?? []);
+  if (teams.length === 0) return true;
+  if (!asksSameTeams(rejected.requirements, requirementsOf(matched))) return false;
+  const owners = teams.flatMap((team) => membersNamed(rejected.roster, team));
+  return (
+    currentVotes(rejected).some((vote) => vote.choice === 'reject' && owners.includes(idOf(vote))) ||
+    ofPolicies(rejected.requirements).every(({ policy }) => matched.some(({ name }) => name === policy))
+  );
 }
 
 /** Call this when the count has rejected or stopped a proposal. Abstentions alone are no rejection that stands. */

@@ -78,6 +78,19 @@ describe("a team that names another team's change under its own policy", () => {
   });
 });
 
+test.each([
+  ['another team, which added its own policy, lets a refusal ask again', SHOP, 'OPEN'],
+  ['the team stands', PAY, 'REJECTED'],
+])('a rejection by %s', (_who, people, state) => {
+  const chain = twoTeams();
+  const policies = chain.policies().map(({ digest }) => digest);
+  expect(chain.propose('alpha', [changeIn('pay', 'flux')], { member: 'sam', policies })).toBe('DONE OK');
+  const id = newestProposal(chain);
+  ballots(chain, id, people, 'reject');
+  expect(chain.proposal(id).state).toBe('REJECTED');
+  expect(chain.proposal(chain.review(changeIn('pay', 'flux')).result.proposal ?? 0).state).toBe(state);
+});
+
 test('a namespace has one owner', () => {
   const chain = twoTeams();
   expect(decideBy(chain, FOUNDERS, owned(chain, 'pay', 'shop', 'second'))).toContain('GOVERNANCE_NAMESPACE_OWNED');
