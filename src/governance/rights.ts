@@ -1,8 +1,7 @@
 import type { ChangeAttributes } from '../types/change.ts';
+import type { Right } from '../types/policy.ts';
 
-/** What voters grant a controller separately. All but `objects` reach beyond the objects that a request names. */
-export const RIGHTS = ['objects', 'connections', 'tokens', 'roles', 'definitions'] as const;
-export type Right = (typeof RIGHTS)[number];
+export { RIGHTS, type Right } from '../types/policy.ts';
 
 export const RBAC_GROUP = 'rbac.authorization.k8s.io';
 export const TOKEN_SECRET = 'kubernetes.io/service-account-token';

@@ -18,7 +18,7 @@ import type { SpoolHead, SpoolTotals } from '../modules/admission/types.ts';
 import type { PayloadKind, TxResult } from '../types/transaction.ts';
 import type { ErrorCode } from '../errors/registry.ts';
 import type { Count, Evaluation, LostRace, Sender, Warned } from './admission-ledger.ts';
-import type { Policy } from '../governance/policy.ts';
+import type { Policy } from '../types/policy.ts';
 import type { Terms } from '../types/grant.ts';
 
 /** An attestation of a change that no policy matches. */
