@@ -37,7 +37,7 @@ import { ignoredPaths, resultContents, transitionContents, type ResultContents }
 import { attestedTraits } from './traits.ts';
 import { gracePeriodOf } from './workloads/grace-period.ts';
 import { containersOf, withoutDrawnNames } from './workloads/throwaway-pods.ts';
-import { candidatePolicies } from '../governance/policy-index.ts';
+import { candidatePolicies } from '../governance/matching/policy-index.ts';
 
 export interface AttestContext {
   readonly cluster: ClusterId;

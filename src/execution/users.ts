@@ -15,7 +15,7 @@ import { organisation, organisations } from './active-config.ts';
 import type { ReadDocuments } from './documents.ts';
 import type { Execution } from './execution.ts';
 import { formerUserBindingKey, userBindingKey } from './state-keys.ts';
-import { candidatePolicies } from '../governance/policy-index.ts';
+import { candidatePolicies } from '../governance/matching/policy-index.ts';
 
 /** The state, and the rules by which it is read. */
 export interface Ruled {

@@ -1,5 +1,5 @@
 import type { ChangeAttributes, Operation } from '../types/change.ts';
-import { pathsFit } from './changed-paths.ts';
+import { pathsFit } from './matching/changed-paths.ts';
 
 /** What a change does to objects that it does not name, and about which nobody is asked. */
 export interface Contents {

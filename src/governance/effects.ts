@@ -1,5 +1,5 @@
 import type { ChangeAttributes } from '../types/change.ts';
-import { pathsFit } from './changed-paths.ts';
+import { pathsFit } from './matching/changed-paths.ts';
 
 const METADATA_PATHS = ['/metadata/**'];
 const OWNER_PATHS = ['/metadata/ownerReferences/**'];

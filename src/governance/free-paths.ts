@@ -1,7 +1,7 @@
 import type { ChangeAttributes } from '../types/change.ts';
 import { policyMatches } from './match.ts';
 import type { Policy, PolicySpec, Selector } from './policy.ts';
-import { candidatePolicies } from './policy-index.ts';
+import { candidatePolicies } from './matching/policy-index.ts';
 
 /** Tells the paths of an object that anybody may UPDATE without votes, whatever the user, the conditions of the policies and the effects of the field. */
 export function freePathTest(policies: readonly Policy[], object: ChangeAttributes): (path: string) => boolean {

@@ -2,7 +2,7 @@ import type { ChangeAttributes, ObjectPlace } from '../types/change.ts';
 import { governs, isAbout } from './match.ts';
 import { matchesAnyGlob } from './pattern.ts';
 import type { Policy, PolicySpec, Selector } from './policy.ts';
-import { candidatePolicies } from './policy-index.ts';
+import { candidatePolicies } from './matching/policy-index.ts';
 
 /** Observers compare these objects with their whole history, whatever the policies say. */
 const ALWAYS_CONCERNED_GROUP = 'admissionregistration.k8s.io';

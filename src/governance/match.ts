@@ -1,13 +1,13 @@
 import type { BindingMode, ChangeAttributes, Trait } from '../types/change.ts';
 import { CLUSTER_SCOPED, contentsOf, deletesDependents, type Contents } from './contents.ts';
 import { effectsOf, namesOf } from './effects.ts';
-import { pathsFit, type PathRule } from './changed-paths.ts';
+import { pathsFit, type PathRule } from './matching/changed-paths.ts';
 import { matchesAnyGlob, matchesGlob } from './pattern.ts';
 import type { Policy, PolicySpec, ResourcePattern, Selector } from './policy.ts';
 import { haveSameTerms, strictest } from './requirement.ts';
 import { deployersOf, entryOf, forAnybody, HELM_SECRET_NAMES } from './deployers/entries.ts';
 import { HELM_RELEASE, rightFor } from './rights.ts';
-import { candidatePolicies } from './policy-index.ts';
+import { candidatePolicies } from './matching/policy-index.ts';
 
 /**
  * Groups whose objects decide who may do what. A patch of them is always approved against exactly one base version

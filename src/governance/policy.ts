@@ -1,6 +1,14 @@
 import { SINCE_VERSION } from '../types/rules.ts';
 
-export type { AuthorExclusion, Deployer, Mutations, Policy, PolicySpec, ResourcePattern, Selector } from '../types/policy.ts';
+export type {
+  AuthorExclusion,
+  Deployer,
+  Mutations,
+  Policy,
+  PolicySpec,
+  ResourcePattern,
+  Selector,
+} from '../types/policy.ts';
 
 /** A write is compared only with the policies of its namespace, but each change of the configuration checks them all. */
 export const POLICIES_MAX = 512;

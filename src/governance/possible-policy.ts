@@ -4,7 +4,7 @@ import { isEviction } from './effects.ts';
 import { policyMatches } from './match.ts';
 import type { Policy, Selector } from './policy.ts';
 import type { ZoneRequest } from './zone-rules.ts';
-import { candidatePolicies } from './policy-index.ts';
+import { candidatePolicies } from './matching/policy-index.ts';
 
 /** The attributes of a request of which only the target is known. */
 export function unknownChange(write: ZoneRequest & { readonly cluster?: ClusterId }): ChangeAttributes {

@@ -10,7 +10,7 @@ import { idOf } from '../governance/teams/roster.ts';
 import type { OrgId } from '../types/brand.ts';
 import type { Member, Organisation, Team } from '../types/chain.ts';
 import type { ChangeAttributes } from '../types/change.ts';
-import { candidatePolicies } from '../governance/policy-index.ts';
+import { candidatePolicies } from '../governance/matching/policy-index.ts';
 
 /** Auditors read every body. If they are named, the list is complete, and nobody has to look for further readers. */
 export const AUDITORS = 'reader/auditors';

@@ -20,7 +20,7 @@ import type { ClusterId } from '../../types/brand.ts';
 import type { ClusterRecord, OperatorWrites } from '../../types/chain.ts';
 import type { ChangeAttributes, ObjectPlace } from '../../types/change.ts';
 import type { GateScopes } from '../../types/zone.ts';
-import { candidatePolicies } from '../../governance/policy-index.ts';
+import { candidatePolicies } from '../../governance/matching/policy-index.ts';
 
 export type MainState = LedgerReader & Pick<Application, 'info'>;
 

@@ -5,7 +5,7 @@ import { globsOverlap, matchesAnyGlob } from '../pattern.ts';
 import { badValue, LABEL, needed, text, type Fields } from '../policy-values.ts';
 import type { Policy, PolicySpec, Selector } from '../policy.ts';
 import { namesIn } from './roster.ts';
-import { policiesIn } from '../policy-index.ts';
+import { policiesIn } from '../matching/policy-index.ts';
 
 type Named = Pick<Policy, 'name' | 'spec'>;
 

@@ -18,7 +18,7 @@ import type { ClusterId, Hash, LeafIndex, OrgId, ValidatorId } from '../../types
 import type { ChangeAttestation, ChangeAttributes } from '../../types/change.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import { blockTimeMs, payloadOf, recordAt } from '../../views/stored-leaf.ts';
-import { candidatePolicies } from '../../governance/policy-index.ts';
+import { candidatePolicies } from '../../governance/matching/policy-index.ts';
 
 const { sha256 } = nativeBackend;
 /** Maximum number of leaves that are searched for one object: if many people write it at once, there are hundreds of newer leaves. */

@@ -12,7 +12,7 @@ import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
 import { namespacePolicy } from '../../../src/review/configuration/policies/namespace-policy.ts';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
 import { NAMESPACES } from './large-company.ts';
-import { candidatePolicies } from '../../../src/governance/policy-index.ts';
+import { candidatePolicies } from '../../../src/governance/matching/policy-index.ts';
 import { governsObject } from '../../../src/governance/governed-object.ts';
 
 /** From `OPERATION GROUP/RESOURCE/SUBRESOURCE NAMESPACE/NAME`. It changes every path, which has the most indirect effects. */

@@ -1,7 +1,7 @@
 /** Finds the few policies that can concern a write, so that a write does not get slower with the number of governed namespaces. */
-import type { ObjectPlace } from '../types/change.ts';
-import { deletesDependents } from './contents.ts';
-import type { Policy, Selector } from './policy.ts';
+import type { ObjectPlace } from '../../types/change.ts';
+import { deletesDependents } from '../contents.ts';
+import type { Policy, Selector } from '../policy.ts';
 
 type Spec = Pick<Policy, 'spec'>;
 type Target = Pick<ObjectPlace, 'group' | 'resource' | 'namespace'> & { readonly subresource?: string };

@@ -1,5 +1,5 @@
-import type { ChangeAttributes } from '../types/change.ts';
-import { pathFits, pathMeets, pathTouches } from './pattern.ts';
+import type { ChangeAttributes } from '../../types/change.ts';
+import { pathFits, pathMeets, pathTouches } from '../pattern.ts';
 
 /**
  * `some path`: a change is governed if one of its paths meets a pattern. `all paths`: an exclusion by paths needs every

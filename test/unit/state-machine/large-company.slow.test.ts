@@ -1,16 +1,16 @@
 /** 200 people in 40 teams, each of which approves the changes in its five namespaces. */
 import { beforeAll, expect, test } from 'vitest';
-import { namespacePolicy } from '../../../../src/review/configuration/policies/namespace-policy.ts';
-import type { OrgId } from '../../../../src/types/brand.ts';
-import type { Genesis } from '../../../../src/types/chain.ts';
-import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { NAMESPACES, namespacesOf, TEAMS } from '../../governance/large-company.ts';
-import { alone, changeOf, genesisOf, signerOf, type TestChain } from '../../state-machine/test-chain.ts';
-import { decideByAll, removal } from './member-keys.ts';
-import { team } from './teams.ts';
-import { withoutMutators } from '../../../../src/review/configuration/policies/cluster-wide.ts';
-import { standardSpec } from '../../../../src/review/configuration/policies/standard-spec.ts';
-import { teamRule } from '../../../../src/governance/teams/owners.ts';
+import { namespacePolicy } from '../../../src/review/configuration/policies/namespace-policy.ts';
+import type { OrgId } from '../../../src/types/brand.ts';
+import type { Genesis } from '../../../src/types/chain.ts';
+import type { ConfigChange } from '../../../src/types/config-change.ts';
+import { NAMESPACES, namespacesOf, TEAMS } from '../governance/large-company.ts';
+import { alone, changeOf, genesisOf, signerOf, type TestChain } from './test-chain.ts';
+import { decideByAll, removal } from '../modules/committee/member-keys.ts';
+import { team } from '../modules/committee/teams.ts';
+import { withoutMutators } from '../../../src/review/configuration/policies/cluster-wide.ts';
+import { standardSpec } from '../../../src/review/configuration/policies/standard-spec.ts';
+import { teamRule } from '../../../src/governance/teams/owners.ts';
 
 const org = 'alpha' as OrgId;
 const { orgs: founders } = genesisOf({ orgs: [org], votesRequired: 2 });
