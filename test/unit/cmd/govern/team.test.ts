@@ -146,3 +146,32 @@ test.each([
 ])('P1: a policy with an owner and %j is refused', (more, path) => {
   expect(() => parsePolicySpec({ ...written, ...more }, APP_VERSION_NEWEST)).toThrow(path);
 });
+
+test("a controller's exemption for CRDs goes to the committee's policy, and only on request", async () => {
+  const { world, decide, specOf } = await company();
+  await decide('pay --team pay');
+  const rules = [{ apiGroups: ['', CRDS.group], resources: ['configmaps', CRDS.resource], verbs: ['update'] }];
+  const roleRef = { kind: 'ClusterRole', name: 'bot' };
+  const subjects = [{ kind: 'ServiceAccount', namespace: 'ops', name: 'bot' }];
+  const lists = { clusterroles: { rules }, clusterrolebindings: { roleRef, subjects } };
+  world.kubectl = (args) => {
+    const items = Object.entries(lists)
+      .filter(([resource]) => args.some((arg) => arg.includes(`/${resource}`)))
+      .map(([, object]) => ({ metadata: { name: 'bot' }, ...object }));
+    const answer = args.includes('api-resources') ? 'pods po v1 true Pod\n' : JSON.stringify({ kind: 'List', items });
+    return { code: 0, stdout: Buffer.from(answer), stderr: '' };
+  };
+  const exempt = (flags: string) =>
+    decide(`--serviceaccount ops:bot ${flags} --server=https://api.example`, 'exemption');
+  const freeingCrds = () =>
+    ['pay', 'cluster-wide'].filter((name) =>
+      specOf(name)?.exclude.some(({ resources, namespaces }) => !namespaces && resources?.[0]?.group === CRDS.group),
+    );
+  expect(await exempt('-n pay')).toContain('--policy cluster-wide');
+  expect(freeingCrds()).toEqual([]);
+  await exempt('-n pay --policy cluster-wide');
+  expect(freeingCrds()).toEqual(['cluster-wide']);
+  expect(await exempt('-n pay --remove')).toContain('policy cluster-wide still exempts');
+  await exempt('--remove');
+  expect(freeingCrds()).toEqual([]);
+});
