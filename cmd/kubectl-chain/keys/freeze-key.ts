@@ -1,4 +1,5 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
+import { isLeaver } from '../../../src/governance/members/leavers.ts';
 import { identityByAnyKey, signAndSubmit } from '../core/chain/identity.ts';
 import { organisations } from '../../../src/review/chain/state-documents.ts';
 import { withSession } from '../core/chain/session.ts';
@@ -21,7 +22,7 @@ export async function freezeKey(terminal: Terminal, word: string | undefined, op
     const found = own?.members.find(({ name }) => name === who);
     if (found === undefined) throw new ChainError('CLI_NOT_FOUND', { what: `member/${owner}` });
     const isSecondWord = own?.freezes?.some((freeze) => freeze.member === who && freeze.by !== member.name) === true;
-    if (found.frozen === true && !isSecondWord)
+    if (found.frozen === true && !isSecondWord && !isLeaver(own ?? {}, who))
       throw new ChainError('CLI_NOTHING', { what: `the key of ${owner} is already frozen` });
     if (options.dryRun === true)
       return printOutcome(terminal, options, `key/${owner}`, `would be frozen by ${org}/${member.name} (dry run)`);

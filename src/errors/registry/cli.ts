@@ -291,6 +291,16 @@ export const cliErrors = {
     (p) => `the node's answer does not match the change to ${p.object} that you sent: mismatch in ${p.part}`,
     "Nothing was signed. Your organisation's node runs another release, or is dishonest.",
   ),
+  CLI_LOGIN_LIST: entry<{ file: string; reason: string }>(
+    400,
+    (p) => `${p.file}: ${p.reason}`,
+    'Nobody was frozen. Check the command that prints the list. It must print one login on each line, as `kubectl chain bindings` shows the users, with or without their prefix.',
+  ),
+  CLI_MANY_LEAVERS: entry<{ names: string; count: number; max: number }>(
+    409,
+    (p) => `${p.count} members are missing from the list, which is more than ${p.max}: ${p.names}`,
+    'Nobody was frozen. Check whether the list is complete. If they have all left, run the command once with a higher --max-leavers.',
+  ),
   CLI_NOTHING: entry<{ what: string }>(400, (p) => `nothing to do: ${p.what}`, 'No action needed.'),
   CLI_OWN_NODE: entry<{ org: string }>(
     503,

@@ -77,6 +77,6 @@ export const governanceErrors = {
   GOVERNANCE_KEY_FROZEN: entry<{ owner: string }>(
     403,
     (p) => `the key of ${p.owner} is frozen`,
-    'Generate a new key, and ask another member to propose it: kubectl chain propose member -f DESCRIPTOR.',
+    'Generate a new key, and ask another member to propose it: kubectl chain propose member -f DESCRIPTOR. If only the directory froze it, ask for `propose member --thaw NAME` instead.',
   ),
 } as const;

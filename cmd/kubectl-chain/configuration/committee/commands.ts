@@ -20,6 +20,20 @@ export const committeeCommands: readonly CommandDefinition[] = [
     run: async (terminal, _words, options) => (await import('./list-committee.ts')).members(terminal, options),
   },
   {
+    usage: 'members sync',
+    description: "freeze the members whom your company's directory no longer lists, and propose their removal",
+    examples: [
+      ['Try a list of logins, one on each line', 'members sync -f logins.txt --dry-run'],
+      ['In a daily job, with a key that has the role directory', 'members sync -f - --key directory'],
+    ],
+    flags: (command) =>
+      signingFlags(command)
+        .option('-f, --filename <file>', 'the list of logins, or - for standard input', collect)
+        .option('--max-leavers <n>', 'refuse the list if more members than this have left since the last run (default: 3)')
+        .option('--skip <name>', 'do not look for this member in the list; repeat for several', collect),
+    run: async (terminal, _words, options) => (await import('../leavers/sync-members.ts')).syncMembers(terminal, options),
+  },
+  {
     usage: 'validators',
     description: 'list the nodes that sign the log (validators), and those that are joining',
     examples: [
@@ -54,6 +68,7 @@ export const committeeCommands: readonly CommandDefinition[] = [
         'Remove a member of the committee, and give the seat to a successor in the same vote',
         'propose member --delete bob -f dave.descriptor.json --committee',
       ],
+      ['Give a member whom the directory froze by mistake the same key back', 'propose member --thaw bob'],
       ['Stop a member of another organisation from using break-glass', 'propose member --off-call alpha/alice'],
       ["Propose that your organisation's approval needs the votes of two members", 'propose member --votes-required 2'],
     ],
@@ -68,6 +83,7 @@ export const committeeCommands: readonly CommandDefinition[] = [
         .option('--committee', 'give the member a seat in the committee, which votes on the configuration')
         .option('--kube-user <user>', 'map this Kubernetes user to the member')
         .option('--delete <[org/]name>', 'remove this member and their user mappings; repeat for several', collect)
+        .option('--thaw <[org/]name>', 'lift the freeze that `members sync` put on this key; repeat for several', collect)
         .option(
           '--off-call <[org/]name>',
           'take this member off call: remove their role emergency, which also stops their break-glass',

@@ -1,6 +1,7 @@
 import { keyIdOf } from '../../../../src/crypto/index.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import { isInCommittee } from '../../../../src/governance/electors.ts';
+import { isLeaver } from '../../../../src/governance/members/leavers.ts';
 import { idOf } from '../../../../src/governance/teams/roster.ts';
 import { readTeams } from '../../../../src/review/chain/staff.ts';
 import { hasReplicas, replicaNumber } from '../../../../src/governance/replicas.ts';
@@ -23,10 +24,15 @@ interface MemberJson {
   readonly keyId: string;
   /** Nothing that the key signs counts, until a vote registers another one. */
   readonly frozen: boolean;
+  /** Only the directory has frozen the key, so a vote can thaw it. */
+  readonly frozenByDirectory: boolean;
   /** Whether the member votes on the configuration. */
   readonly committee: boolean;
   readonly teams: readonly string[];
 }
+
+const freezeMark = ({ frozen, frozenByDirectory }: MemberJson): string =>
+  frozen ? ` (frozen${frozenByDirectory ? ' by the directory' : ''})` : '';
 
 const memberView: View<MemberJson> = {
   kind: 'Member',
@@ -36,7 +42,7 @@ const memberView: View<MemberJson> = {
     { header: 'NAME', cell: ({ name }) => name },
     { header: 'ROLES', cell: ({ roles }) => roles.join(',') },
     { header: 'VOTES-REQUIRED', cell: ({ votesRequired }) => String(votesRequired) },
-    { header: 'KEY', cell: ({ keyId, frozen }) => `${keyId.slice(0, 16)}${frozen ? ' (frozen)' : ''}` },
+    { header: 'KEY', cell: (member) => `${member.keyId.slice(0, 16)}${freezeMark(member)}` },
     { header: 'COMMITTEE', cell: ({ committee }) => (committee ? 'yes' : 'no') },
     { header: 'TEAMS', cell: ({ teams }) => teams.join(',') },
     { header: 'PUBLIC-KEY', cell: ({ key }) => key, isWide: true },
@@ -47,7 +53,7 @@ export async function members(terminal: Terminal, options: ListOptions & { reado
   if (options.teams === true) return listTeams(terminal, options);
   await withReadSession(terminal, options, async (session) => {
     const [orgs, teams] = await Promise.all([organisations(session), readTeams(session)]);
-    const found = orgs.flatMap(({ name: org, votesRequired, members: people }) =>
+    const found = orgs.flatMap(({ name: org, votesRequired, members: people, leavers = [] }) =>
       people.map(({ name, roles, key, frozen = false }) => ({
         org,
         name,
@@ -56,6 +62,7 @@ export async function members(terminal: Terminal, options: ListOptions & { reado
         key,
         keyId: keyIdOf(key),
         frozen,
+        frozenByDirectory: isLeaver({ leavers }, name),
         committee: isInCommittee(orgs, { org, member: name }),
         teams: teams.filter((team) => team.members.includes(idOf({ org, member: name }))).map((team) => team.name),
       })),

@@ -1,6 +1,7 @@
 /** Everything that a newcomer, a new key or a leaver changes on the chain, as the changes of one proposal. */
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Person } from '../../../../src/governance/author.ts';
+import { isLeaver } from '../../../../src/governance/members/leavers.ts';
 import { idOf } from '../../../../src/governance/teams/roster.ts';
 import type { Member, Organisation } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
@@ -22,6 +23,7 @@ export interface RequestedThreshold {
 export interface MemberRequest {
   readonly added: readonly StatedMember[];
   readonly removed: readonly Person[];
+  readonly thawed: readonly Person[];
   readonly thresholds: readonly RequestedThreshold[];
   /** Like `kubeUser`, for the only one of `added`. */
   readonly teams: readonly string[];
@@ -58,6 +60,7 @@ export async function memberChanges(
   const lowered = thresholds.filter((one) => one.votesRequired < one.from);
   return [
     ...lowered,
+    ...request.thawed.flatMap((person) => thawOf(orgs, person)),
     ...puts,
     ...mapped,
     ...(first ? await joinTeams(session, first, request.teams) : []),
@@ -90,6 +93,17 @@ function seatChanges(
     'give somebody a seat in the same vote with -f DESCRIPTOR --committee, or first with kubectl chain propose committee --add NAME',
   );
   return joining.length === 0 ? [] : committeeChange(org, seated);
+}
+
+/** Throws CLI_NOT_FOUND, CLI_USAGE. */
+function thawOf(orgs: readonly Organisation[], person: Person): readonly ConfigChange[] {
+  const { org, member: name } = person;
+  const before = memberNamed(orgs, person);
+  if (before === undefined) throw new ChainError('CLI_NOT_FOUND', { what: `member/${idOf(person)}` });
+  if (before.frozen !== true) return [];
+  if (!orgs.some((one) => one.name === org && isLeaver(one, name)))
+    throw usageError(`--thaw ${name}: a member has frozen this key because it may be stolen, so propose a new one with -f`);
+  return [{ type: 'member-thaw', org, name, replaces: versionOf(before) }];
 }
 
 async function joinTeams(

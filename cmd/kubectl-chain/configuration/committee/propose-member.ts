@@ -18,6 +18,7 @@ import { memberIn, type StatedMember } from './member-files.ts';
 
 interface MemberOptions extends FileOptions {
   readonly delete?: readonly string[];
+  readonly thaw?: readonly string[];
   readonly offCall?: string;
   readonly votesRequired?: readonly string[];
   readonly role?: readonly string[];
@@ -61,9 +62,9 @@ async function requestOf(
   orgs: readonly Organisation[],
   own: string,
 ): Promise<MemberRequest> {
-  const { filename = [], delete: removed = [], votesRequired = [], offCall, role, team, kubeUser } = options;
-  if (filename.length + removed.length + votesRequired.length === 0 && offCall === undefined)
-    throw usageError('give -f DESCRIPTOR, --delete ORG/NAME, --off-call ORG/NAME or --votes-required N');
+  const { filename = [], delete: removed = [], thaw = [], votesRequired = [], offCall, role, team, kubeUser } = options;
+  if (filename.length + removed.length + thaw.length + votesRequired.length === 0 && offCall === undefined)
+    throw usageError('give -f DESCRIPTOR, --delete ORG/NAME, --thaw ORG/NAME, --off-call ORG/NAME or --votes-required N');
   const stated = (await documentsOf(terminal, filename, 'descriptor')).map((document) => memberIn(document, orgs));
   if ((role ?? team ?? kubeUser ?? options.committee) !== undefined && stated.length !== 1)
     throw usageError('--role, --team, --committee and --kube-user describe one member: give exactly one with -f');
@@ -74,6 +75,7 @@ async function requestOf(
       ...(offCall === undefined ? [] : [withoutEmergencyRole(orgs, personOf(withOrg(offCall)))]),
     ],
     removed: [...new Set(removed.map(withOrg))].map(personOf),
+    thawed: [...new Set(listed(thaw).map(withOrg))].map(personOf),
     thresholds: votesRequired.map((text) => thresholdIn(text, own)),
     teams: listed(team ?? []),
     kubeUser,
