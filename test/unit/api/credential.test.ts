@@ -116,6 +116,19 @@ test('a sentry, and a key that its member has replaced, get the state but no rec
   }
 });
 
+test.each([
+  ['the directory reads only the state', { roles: ['directory'] }, ['OK', 'may not read the log']],
+  ['so does a member of the committee whom it froze', { frozen: true }, ['OK', 'may not read the log']],
+  ['any other leaver reads nothing', { roles: ['auditor'], frozen: true }, ['is frozen', 'is frozen']],
+])('%s', (_, fields, answers) => {
+  const { ask, state } = nodeWith();
+  const members = [{ name: 'alice', key: alice.publicKey, roles: ['member'], ...fields }];
+  state.set(orgKey('acme'), { name: 'acme', members, leavers: [{ member: 'alice', sinceMs: START_MS }] });
+  expect(['/v1/state', '/v1/records'].map((route) => ask(tokenOf(alice), { route }))).toEqual(
+    answers.map((answer) => expect.stringContaining(answer)),
+  );
+});
+
 test('a replaced key gets no records by freezing its successor', () => {
   const { ask, state, setMembers } = nodeWith();
   setMembers({ name: 'alice', key: successor.publicKey, roles: [] });

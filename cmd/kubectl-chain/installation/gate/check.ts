@@ -25,6 +25,7 @@ import { presentFacts } from '../../../../src/review/who-can/facts.ts';
 import { openFindings } from '../../../../src/review/ratification/findings.ts';
 import { checkScreen } from './check-screen.ts';
 import { controllerLayers } from './controller-layer.ts';
+import { directoryLayers } from './directory-layer.ts';
 import { driverLayer } from './driver-layer.ts';
 import { guardLayers } from './guard-layers.ts';
 import { hookLayers } from './hook-layers.ts';
@@ -193,6 +194,7 @@ async function layersOf(session: Session, options: ListOptions): Promise<readonl
     ...(await hookLayers(list, record, { guard, operators, scopes }, validators)),
     ...zoneLayers(record, scopes),
     ...(await policyLayers(session, kube, record, policies)),
+    ...directoryLayers(await organisations(session), session.terminal.nowMs()),
     ...observerLayers(record, guard, validators, reports),
     await driverLayer(list, record, policies),
     await templateLayer(list, new MutatorReports(reports, observersNeeded(validators, record))),
