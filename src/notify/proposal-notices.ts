@@ -163,7 +163,7 @@ function aboutProposal(
       ? 'is still not decided'
       : say`is not decided, and its vote ends at ${end}`,
     approved: 'is approved',
-    unopposed: say`was approved only with frozen keys. If one of them was stolen, reject the proposal by ${end}, or that key may become valid again`,
+    unopposed: say`was approved only with frozen keys. If one of them was stolen, or its owner has left the company, reject the proposal by ${end}, or that key may become valid again`,
     unused: say`is approved but not applied, and expires at ${end}`,
   }[eventType];
   const cause = eventType === 'superseded' ? CAUSES[proposal.endCode] : undefined;

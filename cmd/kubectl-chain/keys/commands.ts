@@ -3,7 +3,7 @@ import { collect, keyFlags, outputFlags, signingFlags } from '../core/terminal/f
 
 const roleFlag = [
   '--role <role>',
-  'role of the member: member, proposer (does not vote), operator, auditor or emergency; repeat for several; use "none" for a service broker',
+  'role of the member: member, proposer (does not vote), operator, auditor, emergency or directory (for `members sync`); repeat for several; use "none" for a service broker',
   collect,
 ] as const;
 

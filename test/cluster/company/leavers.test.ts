@@ -67,14 +67,18 @@ async function leaversAfterSync(code = 0): Promise<readonly { readonly proposal?
 
 const leaversLayer = async (): Promise<string> => must('alice', 'check leavers -o jsonpath={.state}');
 
-test('the first run freezes nobody, names the pipeline as not checked, and ends the warning of check', LONG, async () => {
-  expect(await leaversLayer()).toBe('missing');
-  const { code, shown, stdout } = await sync();
-  expect(code, shown).toBe(0);
-  expect(JSON.parse(stdout)).toMatchObject({ logins: 4, leavers: [], unchecked: [{ name: 'ci' }] });
-  expect(await leaversLayer()).toBe('ok');
-  expect(await must('alice', 'audit --operation SYNC -A -o table')).toContain('directory');
-});
+test(
+  'the first run freezes nobody, names the pipeline as not checked, and ends the warning of check',
+  LONG,
+  async () => {
+    expect(await leaversLayer()).toBe('missing');
+    const { code, shown, stdout } = await sync();
+    expect(code, shown).toBe(0);
+    expect(JSON.parse(stdout)).toMatchObject({ logins: 4, leavers: [], unchecked: [{ name: 'ci' }] });
+    expect(await leaversLayer()).toBe('ok');
+    expect(await must('alice', 'audit --operation SYNC -A -o table')).toContain('directory');
+  },
+);
 
 test("a failed search freezes nobody, and the job's key reads no records", LONG, async () => {
   const search = `ldapsearch -x -LLL -H ${ldap.url} -b ou=nobody,dc=acme,dc=example uid`;

@@ -29,9 +29,13 @@ export const committeeCommands: readonly CommandDefinition[] = [
     flags: (command) =>
       signingFlags(command)
         .option('-f, --filename <file>', 'the list of logins, or - for standard input', collect)
-        .option('--max-leavers <n>', 'refuse the list if more members than this have left since the last run (default: 3)')
+        .option(
+          '--max-leavers <n>',
+          'refuse the list if more members than this have left since the last run (default: 3)',
+        )
         .option('--skip <name>', 'do not look for this member in the list; repeat for several', collect),
-    run: async (terminal, _words, options) => (await import('../leavers/sync-members.ts')).syncMembers(terminal, options),
+    run: async (terminal, _words, options) =>
+      (await import('../leavers/sync-members.ts')).syncMembers(terminal, options),
   },
   {
     usage: 'validators',
@@ -83,7 +87,11 @@ export const committeeCommands: readonly CommandDefinition[] = [
         .option('--committee', 'give the member a seat in the committee, which votes on the configuration')
         .option('--kube-user <user>', 'map this Kubernetes user to the member')
         .option('--delete <[org/]name>', 'remove this member and their user mappings; repeat for several', collect)
-        .option('--thaw <[org/]name>', 'lift the freeze that `members sync` put on this key; repeat for several', collect)
+        .option(
+          '--thaw <[org/]name>',
+          'lift the freeze that `members sync` put on this key; repeat for several',
+          collect,
+        )
         .option(
           '--off-call <[org/]name>',
           'take this member off call: remove their role emergency, which also stops their break-glass',

@@ -102,7 +102,9 @@ function thawOf(orgs: readonly Organisation[], person: Person): readonly ConfigC
   if (before === undefined) throw new ChainError('CLI_NOT_FOUND', { what: `member/${idOf(person)}` });
   if (before.frozen !== true) return [];
   if (!orgs.some((one) => one.name === org && isLeaver(one, name)))
-    throw usageError(`--thaw ${name}: a member has frozen this key because it may be stolen, so propose a new one with -f`);
+    throw usageError(
+      `--thaw ${name}: a member has frozen this key because it may be stolen, so propose a new one with -f`,
+    );
   return [{ type: 'member-thaw', org, name, replaces: versionOf(before) }];
 }
 

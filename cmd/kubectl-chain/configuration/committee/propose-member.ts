@@ -64,7 +64,9 @@ async function requestOf(
 ): Promise<MemberRequest> {
   const { filename = [], delete: removed = [], thaw = [], votesRequired = [], offCall, role, team, kubeUser } = options;
   if (filename.length + removed.length + thaw.length + votesRequired.length === 0 && offCall === undefined)
-    throw usageError('give -f DESCRIPTOR, --delete ORG/NAME, --thaw ORG/NAME, --off-call ORG/NAME or --votes-required N');
+    throw usageError(
+      'give -f DESCRIPTOR, --delete ORG/NAME, --thaw ORG/NAME, --off-call ORG/NAME or --votes-required N',
+    );
   const stated = (await documentsOf(terminal, filename, 'descriptor')).map((document) => memberIn(document, orgs));
   if ((role ?? team ?? kubeUser ?? options.committee) !== undefined && stated.length !== 1)
     throw usageError('--role, --team, --committee and --kube-user describe one member: give exactly one with -f');

@@ -52,7 +52,8 @@ interface Leaver {
 /** Returns 2 if somebody is missing whom it could not freeze, or whose removal it could not propose. */
 export async function syncMembers(terminal: Terminal, options: SyncOptions): Promise<number> {
   const [file, another] = options.filename ?? [];
-  if (file === undefined || another !== undefined) throw usageError('give one list: -f FILE, or -f - for standard input');
+  if (file === undefined || another !== undefined)
+    throw usageError('give one list: -f FILE, or -f - for standard input');
   const max = countOption('--max-leavers', options.maxLeavers, MEMBERS_MAX) ?? LEAVERS_DEFAULT_MAX;
   const source = file === '-' ? 'standard input' : file;
   const logins = loginsIn(source, await readInput(terminal, file));
@@ -107,7 +108,10 @@ function explain(terminal: Terminal, org: Organisation, compared: readonly Compa
       warn(terminal, say`the login ${named(login)} fits ${named(namesOf(some))}, so one of them could leave unnoticed`);
   for (const { member } of found.filter((one) => isLeaver(org, one.member.name))) {
     const thaw = command(`kubectl chain propose member --thaw ${member.name}`);
-    warn(terminal, say`${named(member.name)} is listed again, but stays frozen until a vote. A member can run: ${thaw}`);
+    warn(
+      terminal,
+      say`${named(member.name)} is listed again, but stays frozen until a vote. A member can run: ${thaw}`,
+    );
   }
 }
 

@@ -11,6 +11,7 @@ import { placesText, ruleSentences } from '../../../../src/review/configuration/
 import { signersWith, whomToAsk } from '../../core/chain/who-may.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
 import { ageOf, humanDuration } from '../../../../src/text/durations.ts';
+import { isLeaver } from '../../../../src/governance/members/leavers.ts';
 import { awaitsVoteOf } from '../../../../src/review/proposal/proposal.ts';
 import { emergencyLines, plannedBrakeLines, ticketLines } from '../../emergency/emergencies.ts';
 import type { Governance } from './governance.ts';
@@ -102,6 +103,8 @@ function votesText({ openProposals: open, health }: StatusJson, governance: Gove
   const all = open === 0 ? 'no open proposal' : counted(open, 'open proposal');
   const list = open === 0 ? '' : say`: ${command('kubectl chain proposals')}`;
   const own = orgs.find(({ name }) => name === me?.org)?.members.find(({ name }) => name === me?.member);
+  if (own !== undefined && orgs.some((org) => org.name === me?.org && isLeaver(org, own.name)))
+    return say`the directory no longer lists you, so your key is frozen until a vote thaws it (docs/guides/people.md); ${all}${list}`;
   if (own?.frozen === true)
     return say`your key is frozen, so you cannot sign anything (docs/guides/people.md); ${all}${list}`;
   if (me === undefined || whomToAsk(governance, signersWith(orgs, 'member')) !== undefined) return say`${all}${list}`;
