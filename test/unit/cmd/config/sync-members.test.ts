@@ -86,12 +86,12 @@ describe('members sync', () => {
     const { chain, sync } = company();
     const live = () => chain.app.liveProposals().map(({ id }) => id);
     await sync(listWithout('eve', 'fay'));
-    const [first, { logSize }] = [live(), chain.app.info()];
+    const [first, blocks] = [live(), chain.blocks.length];
     expect(first.map((id) => chain.proposal(id).config)).toMatchObject(
       ['eve', 'fay'].map((name) => [{ name }, { user: `${name}@alpha` }]),
     );
     expect((await sync(listWithout('eve', 'fay'))).code).toBe(0);
-    expect([live(), chain.app.info().logSize]).toEqual([first, logSize]);
+    expect([live(), chain.blocks.length]).toEqual([first, blocks]);
     chain.advance(chain.proposal(newestProposal(chain)).votingMs + 1).block();
     await sync(listWithout('eve', 'fay'));
     expect(live()).toEqual(first.map((id) => id + 2));
