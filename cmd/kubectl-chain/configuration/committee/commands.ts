@@ -35,7 +35,7 @@ export const committeeCommands: readonly CommandDefinition[] = [
         )
         .option('--skip <name>', 'do not look for this member in the list; repeat for several', collect),
     run: async (terminal, _words, options) =>
-      (await import('../leavers/sync-members.ts')).syncMembers(terminal, options),
+      (await import('./leavers/sync-members.ts')).syncMembers(terminal, options),
   },
   {
     usage: 'validators',

@@ -25,7 +25,7 @@ import { presentFacts } from '../../../../src/review/who-can/facts.ts';
 import { openFindings } from '../../../../src/review/ratification/findings.ts';
 import { checkScreen } from './check-screen.ts';
 import { controllerLayers } from './controller-layer.ts';
-import { directoryLayers } from './directory-layer.ts';
+import { directoryLayers } from './people/directory-layer.ts';
 import { driverLayer } from './driver-layer.ts';
 import { guardLayers } from './guard-layers.ts';
 import { hookLayers } from './hook-layers.ts';

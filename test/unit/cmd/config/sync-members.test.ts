@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { loginsIn, presenceOf } from '../../../../cmd/kubectl-chain/configuration/leavers/login-list.ts';
-import { directoryLayers } from '../../../../cmd/kubectl-chain/installation/gate/directory-layer.ts';
+import { loginsIn, presenceOf } from '../../../../cmd/kubectl-chain/configuration/committee/leavers/login-list.ts';
+import { directoryLayers } from '../../../../cmd/kubectl-chain/installation/gate/people/directory-layer.ts';
 import type { Member, Organisation } from '../../../../src/types/chain.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import { ALPHA, newestProposal, signers } from '../../modules/committee/company.ts';

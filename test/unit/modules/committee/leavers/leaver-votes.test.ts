@@ -1,13 +1,13 @@
 /** A wrong list looks the same as a true one. Its victims must get their votes back, and real leavers must not. */
 import { describe, expect, test } from 'vitest';
-import { OBJECTION_PERIOD_MS } from '../../../../src/governance/members/frozen-voters.ts';
-import { UNDECIDED_MS } from '../../../../src/governance/members/leavers.ts';
-import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import type { TestChain } from '../../state-machine/test-chain.ts';
-import { decideBy, newcomer, newestProposal, signers } from './company.ts';
-import { DIRECTORY, sync, thaw, withDirectory } from './directory.ts';
-import { removal } from './member-keys.ts';
-import { ballots, committee } from './two-teams.ts';
+import { OBJECTION_PERIOD_MS } from '../../../../../src/governance/members/frozen-voters.ts';
+import { UNDECIDED_MS } from '../../../../../src/governance/members/leavers.ts';
+import type { ConfigChange } from '../../../../../src/types/config-change.ts';
+import type { TestChain } from '../../../state-machine/test-chain.ts';
+import { decideBy, newcomer, newestProposal, signers } from '../company.ts';
+import { DIRECTORY, sync, thaw, withDirectory } from '../directory.ts';
+import { removal } from '../member-keys.ts';
+import { ballots, committee } from '../two-teams.ts';
 
 const FROZEN = 'GOVERNANCE_KEY_FROZEN';
 const COMMITTEE = ['ann', 'bob', 'cat', 'dan'];

@@ -1,34 +1,34 @@
 /** `members sync`: freezes the members whom a directory no longer lists, and proposes their removal. A second run repeats nothing. */
-import { counted } from '../../../../src/codec/english.ts';
-import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
-import { usageError } from '../../../../src/errors/usage-error.ts';
+import { counted } from '../../../../../src/codec/english.ts';
+import { ChainError, isChainError } from '../../../../../src/errors/chain-error.ts';
+import { usageError } from '../../../../../src/errors/usage-error.ts';
 import {
   freezeObstacle,
   isDirectory,
   isLeaver,
   REPORT_INTERVAL_MS,
   withLeaver,
-} from '../../../../src/governance/members/leavers.ts';
-import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
-import { organisations } from '../../../../src/review/chain/state-documents.ts';
-import { versionOf } from '../../../../src/review/configuration/comparison.ts';
-import { loadProposals, proposalIds } from '../../../../src/review/proposal/proposal.ts';
-import { MEMBERS_MAX } from '../../../../src/schema/limits.ts';
-import { command, named, say } from '../../../../src/text/sentence.ts';
-import type { Member, Organisation } from '../../../../src/types/chain.ts';
-import { freshNonce, identityOf, signAndSubmit, type Identity } from '../../core/chain/identity.ts';
-import { withSession, type Session } from '../../core/chain/session.ts';
-import type { FileOptions } from '../../core/config/propose-config.ts';
-import { printOutcome } from '../../core/output/outcome.ts';
-import { confirm } from '../../core/terminal/confirm.ts';
-import { countOption } from '../../core/terminal/count-option.ts';
-import { exitCode } from '../../core/terminal/exit-code.ts';
-import { exitCodeOf } from '../../core/terminal/failure.ts';
-import { readInput } from '../../core/terminal/files.ts';
-import { listed } from '../../core/terminal/flags.ts';
-import { tell, warn } from '../../core/terminal/tell.ts';
-import type { Terminal } from '../../core/terminal/terminal.ts';
-import { unmapUsers, userMappings } from '../committee/user-mappings.ts';
+} from '../../../../../src/governance/members/leavers.ts';
+import { configProposal } from '../../../../../src/modules/proposals/config-proposal.ts';
+import { organisations } from '../../../../../src/review/chain/state-documents.ts';
+import { versionOf } from '../../../../../src/review/configuration/comparison.ts';
+import { loadProposals, proposalIds } from '../../../../../src/review/proposal/proposal.ts';
+import { MEMBERS_MAX } from '../../../../../src/schema/limits.ts';
+import { command, named, say } from '../../../../../src/text/sentence.ts';
+import type { Member, Organisation } from '../../../../../src/types/chain.ts';
+import { freshNonce, identityOf, signAndSubmit, type Identity } from '../../../core/chain/identity.ts';
+import { withSession, type Session } from '../../../core/chain/session.ts';
+import type { FileOptions } from '../../../core/config/propose-config.ts';
+import { printOutcome } from '../../../core/output/outcome.ts';
+import { confirm } from '../../../core/terminal/confirm.ts';
+import { countOption } from '../../../core/terminal/count-option.ts';
+import { exitCode } from '../../../core/terminal/exit-code.ts';
+import { exitCodeOf } from '../../../core/terminal/failure.ts';
+import { readInput } from '../../../core/terminal/files.ts';
+import { listed } from '../../../core/terminal/flags.ts';
+import { tell, warn } from '../../../core/terminal/tell.ts';
+import type { Terminal } from '../../../core/terminal/terminal.ts';
+import { unmapUsers, userMappings } from '../user-mappings.ts';
 import { loginsIn, presenceOf, type Presence } from './login-list.ts';
 
 /** More leavers in one day are more likely a broken list. */

@@ -1,19 +1,19 @@
 /** What the directory's key can do, and what its freeze ends. `leaver-votes.test.ts` has the votes of frozen keys. */
 import { describe, expect, test } from 'vitest';
-import { LEAVERS_MAX, REPORT_INTERVAL_MS, THAW_HOLDS_MS } from '../../../../src/governance/members/leavers.ts';
-import { versionHash } from '../../../../src/ledger/version-hash.ts';
-import { accessKey } from '../../../../src/modules/access/state-keys.ts';
-import { stateDocument } from '../../../../src/replica/state-document.ts';
-import { memberSchema } from '../../../../src/schema/chain.ts';
-import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { changeOf, CLUSTER, sha256, signerOf, type TestChain } from '../../state-machine/test-chain.ts';
-import { requestAccess } from '../access/grants.ts';
-import { SPEC } from '../admission/results/results.ts';
-import { brakesIn, engageBrake, openBreakGlass } from '../emergency/acts.ts';
-import { ALPHA, company, decideBy, newcomer, newestProposal, signers } from './company.ts';
-import { DIRECTORY, directoryKey, sync, thaw, withDirectory } from './directory.ts';
-import { freeze, memberOf, newKey, removal, rotate, withRoles } from './member-keys.ts';
-import { ballots } from './two-teams.ts';
+import { LEAVERS_MAX, REPORT_INTERVAL_MS, THAW_HOLDS_MS } from '../../../../../src/governance/members/leavers.ts';
+import { versionHash } from '../../../../../src/ledger/version-hash.ts';
+import { accessKey } from '../../../../../src/modules/access/state-keys.ts';
+import { stateDocument } from '../../../../../src/replica/state-document.ts';
+import { memberSchema } from '../../../../../src/schema/chain.ts';
+import type { ConfigChange } from '../../../../../src/types/config-change.ts';
+import { changeOf, CLUSTER, sha256, signerOf, type TestChain } from '../../../state-machine/test-chain.ts';
+import { requestAccess } from '../../access/grants.ts';
+import { SPEC } from '../../admission/results/results.ts';
+import { brakesIn, engageBrake, openBreakGlass } from '../../emergency/acts.ts';
+import { ALPHA, company, decideBy, newcomer, newestProposal, signers } from '../company.ts';
+import { DIRECTORY, directoryKey, sync, thaw, withDirectory } from '../directory.ts';
+import { freeze, memberOf, newKey, removal, rotate, withRoles } from '../member-keys.ts';
+import { ballots } from '../two-teams.ts';
 
 const OK = 'DONE OK';
 const NOT_ITS_JOB = 'GOVERNANCE_DIRECTORY_KEY';

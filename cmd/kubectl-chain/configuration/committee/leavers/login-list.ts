@@ -1,7 +1,7 @@
 /** Reads the list of logins that a directory prints, and finds the members in it. */
-import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { mayBeListed } from '../../../../src/governance/members/leavers.ts';
-import type { Member, UserBinding } from '../../../../src/types/chain.ts';
+import { ChainError } from '../../../../../src/errors/chain-error.ts';
+import { mayBeListed } from '../../../../../src/governance/members/leavers.ts';
+import type { Member, UserBinding } from '../../../../../src/types/chain.ts';
 
 /** Error messages have spaces, and JSON, HTML and CSV have these signs. U+FFFD stands for bytes in another encoding. */
 const LOGIN = /^[^\s\p{Cc}\uFFFD{}[\]<>",;]+$/u;

@@ -1,9 +1,9 @@
-import { warning } from '../../../../src/client/problems/problem.ts';
-import { timeOf } from '../../../../src/client/time-text.ts';
-import { isDirectory } from '../../../../src/governance/members/leavers.ts';
-import { command, moment, named, say } from '../../../../src/text/sentence.ts';
-import type { Organisation } from '../../../../src/types/chain.ts';
-import { withProblems, type Layer } from './layer.ts';
+import { warning } from '../../../../../src/client/problems/problem.ts';
+import { timeOf } from '../../../../../src/client/time-text.ts';
+import { isDirectory } from '../../../../../src/governance/members/leavers.ts';
+import { command, moment, named, say } from '../../../../../src/text/sentence.ts';
+import type { Organisation } from '../../../../../src/types/chain.ts';
+import { withProblems, type Layer } from '../layer.ts';
 
 /** A daily job may fail once. */
 const SILENCE_MS_MAX = 2 * 86_400_000;
