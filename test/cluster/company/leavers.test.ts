@@ -9,8 +9,10 @@ import { PEOPLE, startSlapd, type Slapd } from './slapd.ts';
 const LONG = { timeout: 180_000 };
 
 let ldap: Slapd;
+let stopLdap = async (): Promise<void> => {};
 const world = withCompany({}, async () => {
   ldap = await startSlapd(at('ldap'));
+  stopLdap = ldap.stop;
   for (const name of ['alice', 'bob', 'carol', 'dave']) await ldap.hire(name, `${name}@acme.example`);
   writeFileSync(at('passphrase'), 'secret\n');
   const keys = { directory: 'directory', dave: 'member', ci: 'proposer' };
@@ -24,7 +26,7 @@ const world = withCompany({}, async () => {
     code: 0,
   });
 });
-afterAll(() => ldap.stop());
+afterAll(() => stopLdap());
 
 const at = (name: string): string => join(world.playground.dir, name);
 

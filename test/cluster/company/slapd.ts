@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { globSync, mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { expect } from 'vitest';
+import { vi } from 'vitest';
 import { freePorts } from '../../../tools/control-plane/ports.ts';
 import { runCommand, succeeded } from '../../../tools/playground/run-command.ts';
 
@@ -70,7 +70,7 @@ export async function startSlapd(dir: string): Promise<Slapd> {
   const add = async (...entry: string[]): Promise<void> =>
     void succeeded(entry, await asAdmin('ldapadd', [], `${entry.join('\n')}\n`));
   try {
-    await expect.poll(() => asAdmin('ldapwhoami', []), { timeout: 30_000 }).toMatchObject({ code: 0 });
+    await vi.waitFor(async () => succeeded(['ldapwhoami'], await asAdmin('ldapwhoami', [])), { timeout: 30_000 });
     await add(`dn: ${SUFFIX}`, 'objectClass: dcObject', 'objectClass: organization', 'o: Acme');
     await add(`dn: ${PEOPLE}`, 'objectClass: organizationalUnit');
   } catch (error) {
