@@ -180,10 +180,7 @@ export class Admissions {
     const isFree = (policy: Policy): boolean => matchedPolicies([policy], attributes).length === 0;
     const excluding = policies
       .allAt(timeMs)
-      .filter(
-        ({ spec: { mode, clusters, match } }) =>
-          mode !== 'warn' && isAbout({ clusters, match, exclude: [] }, attributes),
-      )
+      .filter(({ spec }) => spec.mode !== 'warn' && isAbout({ ...spec, exclude: [], deployers: [] }, attributes))
       // The chain says that no policy matched. So a version that would match came into force just after the record.
       .flatMap((one) => (isFree(one) ? one : (policies.at(one.name, timeMs - ENFORCED_WITHIN_MS) ?? [])))
       .filter(isFree);
