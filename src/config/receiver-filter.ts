@@ -13,6 +13,7 @@ const CLUSTER_EVENTS = {
   brake: ['open', 'closed'],
   access: ['open', 'used', 'closed'],
   breakglass: ['open', 'used', 'undecided', 'overdue', 'closed'],
+  stepin: ['open', 'closed'],
   key: ['frozen', 'replaced'],
   controller: ['refused', 'resolved'],
 };
@@ -55,6 +56,10 @@ export const eventsSchema = z
       if (message !== undefined) context.addIssue({ code: 'custom', message });
     }),
   )
+  .min(1, NOT_EMPTY);
+
+export const teamsSchema = z
+  .array(z.string().regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/, 'must be the name of a team'))
   .min(1, NOT_EMPTY);
 
 export const namespacesSchema = z

@@ -6,7 +6,7 @@ import { millisecondsSchema } from '../files/duration.ts';
 import { firstLineOf } from '../files/text.ts';
 import { chatNameProblem } from './chat-name.ts';
 import { readText } from './files.ts';
-import { eventsSchema, isAboutNode, namespacesSchema } from './receiver-filter.ts';
+import { eventsSchema, isAboutNode, namespacesSchema, teamsSchema } from './receiver-filter.ts';
 
 const safeAddress = 'an https:// address; http:// is only allowed for 127.0.0.1, [::1] and localhost';
 
@@ -28,6 +28,8 @@ export const receiverSchema = z
     caFile: z.string().min(1).optional(),
     /** Only events that concern one of these namespaces, or the whole cluster. */
     namespaces: namespacesSchema.optional(),
+    /** The same for these teams, and the namespaces that they own. With `namespaces`, an event must fit one of the two. */
+    teams: teamsSchema.optional(),
     /** Only these kinds or types of event. */
     events: eventsSchema.optional(),
     /** By `NAME` or `ORG/NAME` of a member: how this chat mentions that person. */
@@ -35,13 +37,16 @@ export const receiverSchema = z
   })
   .refine(({ url, urlFile }) => (url === undefined) !== (urlFile === undefined), 'give exactly one of url and urlFile')
   .refine(({ format, everyMs }) => everyMs === undefined || format === 'heartbeat', 'everyMs needs format: heartbeat')
-  .superRefine(({ format, namespaces, events, chatNames }, context) => {
+  .superRefine(({ format, namespaces, teams, events, chatNames }, context) => {
     const fail = (message: string, ...path: string[]): void => context.addIssue({ code: 'custom', message, path });
-    for (const [field, value] of Object.entries({ namespaces, events, chatNames }))
+    for (const [field, value] of Object.entries({ namespaces, teams, events, chatNames }))
       if (format === 'heartbeat' && value !== undefined)
         fail('a receiver of heartbeats gets no events, so it cannot filter them', field);
-    if (namespaces !== undefined && events?.every(isAboutNode) === true)
-      fail('none of the chosen events has a namespace; leave this out, or add other events', 'namespaces');
+    if ((namespaces ?? teams) !== undefined && events?.every(isAboutNode) === true)
+      fail(
+        'none of the chosen events has a namespace; leave this out, or add other events',
+        namespaces ? 'namespaces' : 'teams',
+      );
     for (const [member, chatName] of Object.entries(chatNames ?? {})) {
       const problem = chatNameProblem(format, chatName);
       if (problem !== undefined) fail(problem, 'chatNames', member);
@@ -56,8 +61,8 @@ export const receiversSchema = z
   .max(10)
   .superRefine((receivers, context) => {
     const target = ({ url, urlFile, format }: Receiver): string => `${format} ${urlFile ?? url}`;
-    const choices = ({ namespaces, events, chatNames }: Receiver): string =>
-      JSON.stringify([namespaces, events, chatNames]);
+    const choices = ({ namespaces, teams, events, chatNames }: Receiver): string =>
+      JSON.stringify([namespaces, teams, events, chatNames]);
     const index = receivers.findIndex((one, i) =>
       receivers.slice(0, i).some((other) => target(other) === target(one) && choices(other) !== choices(one)),
     );

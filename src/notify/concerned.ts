@@ -18,7 +18,7 @@ import type { Json } from '../types/json.ts';
 type Reader = Pick<LedgerReader, 'stateGet' | 'cluster'>;
 type Place = Pick<ChangeAttributes, 'group' | 'resource' | 'namespace' | 'name'>;
 
-const ALL = '*';
+export const ALL = '*';
 
 export const namespacesOfScopes = (scopes: readonly Scope[]): readonly string[] =>
   scopes.flatMap(({ namespaces = [ALL] }) => namespaces.map((one) => one || ALL));

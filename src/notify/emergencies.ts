@@ -19,6 +19,7 @@ import type { OrgId } from '../types/brand.ts';
 import { accessNotices } from './access.ts';
 import { namespacesOfScopes } from './concerned.ts';
 import { namingIn, notice, type Notice, type NoticeReader } from './notice.ts';
+import { stepInNotices } from './teams.ts';
 
 type NamespacesOf = (key: string) => readonly string[];
 
@@ -48,6 +49,7 @@ export function emergenciesOf(
     ...planned.filter(({ untilMs }) => nowMs < untilMs).map((brake) => plannedBrakeNotice(brake, n, nowMs)),
     ...orgs.flatMap((org) => [...breakGlassNotices(reader, org, own, n, namespacesOf), ...keyNotices(reader, org, n)]),
     ...accessNotices(reader, n),
+    ...stepInNotices(reader),
   ]);
 }
 

@@ -21,7 +21,9 @@ export interface Notice {
   readonly message: () => Message;
   /** Those that it concerns, as far as the state still shows them: see `concerned.ts`. */
   readonly namespaces: () => readonly string[];
-  /** It also concerns the namespaces that are remembered for these keys. */
+  /** The teams over whose heads it is decided, as far as the state still shows them: see `teams.ts`. */
+  readonly affects?: () => readonly string[];
+  /** It also concerns the namespaces and teams that are remembered for these keys. */
   readonly follows?: readonly string[];
   /** The text for the time when it has left the state, which then cannot say what has ended. */
   readonly endText?: Sentence;
@@ -32,6 +34,8 @@ export interface Message {
   readonly data: { readonly [field: string]: Json };
   /** The members who should act on it. Those with a chat name are mentioned. */
   readonly awaited?: readonly Person[];
+  /** The teams that decide on it. */
+  readonly teams?: readonly string[];
 }
 
 export const namingIn = (reader: Pick<LedgerReader, 'stateGet'>): Naming =>

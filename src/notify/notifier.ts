@@ -2,13 +2,14 @@ import { chat } from '../text/markdown.ts';
 import { ConditionNotices } from './condition-notices.ts';
 import type { Condition } from './conditions.ts';
 import { emergenciesOf, endOfEmergency } from './emergencies.ts';
-import { isConcerned, isWanted } from './filter.ts';
+import { isConcerned, isLimited, isWanted } from './filter.ts';
 import type { LocalDetails, Notice, NoticeReader } from './notice.ts';
 import { listsOf, noticeOf } from './notices.ts';
 import { noticeOfRollback } from './other-company.ts';
 import { payloadOf, type Event } from './payload.ts';
 import { postTo, reasonOf } from './post.ts';
 import { QuorumNotices, type Quorum } from './quorum.ts';
+import { endOfStepIn, ownersOf, withTeams } from './teams.ts';
 import { abortOf, progressName, type Turn, type SenderDeps } from './turn.ts';
 
 const checkIntervalMs = 2_000;
@@ -40,6 +41,7 @@ interface Delivered {
 interface Remembered {
   readonly namespaces: readonly string[];
   readonly endText?: string | undefined;
+  readonly affected?: readonly string[];
 }
 
 /** Posts to one receiver what it has not accepted yet. */
@@ -108,7 +110,7 @@ export class Notifier {
     const ofConditions = turn.hasQuorum ? this.#conditions.check(conditions(turn), nowMs()) : [];
     let firstProblem: string | undefined;
     for (const event of [this.#quorum.check(nowMs()) ?? [], ofConditions].flat()) {
-      if (!isWanted(this.#deps.receiver(), event.key, event.eventType, event.namespaces ?? [])) {
+      if (!isWanted(this.#deps.receiver(), event.key, event.eventType, event.namespaces ?? [], this.#teamsOf())) {
         event.accepted();
         continue;
       }
@@ -135,9 +137,12 @@ export class Notifier {
       const notice =
         emergencies.get(key) ??
         endOfEmergency(key, this.#remembered.get(key)?.endText) ??
+        endOfStepIn(reader, key) ??
         noticeOfRollback(reader, key, nowMs(), detailsOf) ??
         noticeOf(reader, key, org, nowMs(), detailsOf);
-      if (notice !== undefined && key.startsWith('finding/')) this.#remember(key, notice);
+      // Once a vote has passed, the state no longer shows whose policy it has ended.
+      if (notice !== undefined && (key.startsWith('finding/') || notice.affects?.().length))
+        this.#remember(key, notice);
       const delivered = this.#delivered.get(key) ?? [];
       if (notice?.eventType !== undefined && !delivered.includes(notice.eventType)) {
         const { eventType, message } = notice;
@@ -147,12 +152,14 @@ export class Notifier {
           this.#save();
           this.#retryMs = retryAfterMs;
         };
-        if (!isWanted(this.#deps.receiver(), key, eventType, this.#remember(key, notice))) {
+        const { namespaces, affected = [] } = this.#remember(key, notice);
+        if (!isWanted(this.#deps.receiver(), key, eventType, namespaces, this.#teamsOf(affected))) {
           accepted();
           continue;
         }
         const event = (): Event => {
-          const { text, ...rest } = message();
+          const concerned = { affected, namespaces: [...namespaces, ...notice.namespaces()] };
+          const { text, ...rest } = withTeams(reader, message(), eventType, concerned);
           return { key, eventType, ...rest, text: chat(text, this.#deps.nowMs()) };
         };
         const problem = await turn.share(this.#post(turn, event, accepted));
@@ -169,22 +176,28 @@ export class Notifier {
   }
 
   /**
-   * Returns all namespaces that the entry is known to have concerned, so that a team also hears the end of what it heard begin. An entry that has only
+   * Returns all namespaces and teams that the entry is known to have concerned, so that a team also hears the end of what it heard begin. An entry that has only
    * now reached the receiver's namespaces, such as a finding with another object, is new to it.
    */
-  #remember(key: string, notice: Notice): readonly string[] {
+  #remember(key: string, notice: Notice): Remembered {
     const receiver = this.#deps.receiver();
     const before = this.#remembered.get(key);
     const endText = notice.endText === undefined ? before?.endText : chat(notice.endText);
-    if (receiver.namespaces === undefined && endText === undefined) return [];
-    const known = [key, ...(notice.follows ?? [])].flatMap((one) => this.#remembered.get(one)?.namespaces ?? []);
-    const namespaces = [...new Set([...known, ...notice.namespaces()])];
-    if (namespaces.length === before?.namespaces.length && endText === before.endText) return namespaces;
-    if (before !== undefined && !isConcerned(receiver, before.namespaces) && isConcerned(receiver, namespaces))
-      this.#delivered.set(key, []);
-    this.#remembered.set(key, { namespaces, endText });
+    const known = [key, ...(notice.follows ?? [])].flatMap((one) => this.#remembered.get(one) ?? []);
+    const affected = [...new Set([...known.flatMap((one) => one.affected ?? []), ...(notice.affects?.() ?? [])])];
+    if (!isLimited(receiver) && endText === undefined && affected.length === 0) return { namespaces: [] };
+    const namespaces = [...new Set([...known.flatMap((one) => one.namespaces), ...notice.namespaces()])];
+    const now = { namespaces, endText, ...(affected.length > 0 && { affected }) };
+    if (before !== undefined && JSON.stringify(now) === JSON.stringify(before)) return before;
+    const concerns = (one: Remembered): boolean => isConcerned(receiver, one.namespaces, this.#teamsOf(one.affected));
+    if (before !== undefined && !concerns(before) && concerns(now)) this.#delivered.set(key, []);
+    this.#remembered.set(key, now);
     this.#save();
-    return namespaces;
+    return now;
+  }
+
+  #teamsOf(affected: readonly string[] = []) {
+    return (namespaces: readonly string[]) => [...affected, ...ownersOf(this.#deps.reader, namespaces)];
   }
 
   /** Adds what is new in the state. A new receiver is notified of what is open, not of the past. */

@@ -1,3 +1,4 @@
+import { allOf } from '../codec/english.ts';
 import { chat } from '../text/markdown.ts';
 import { command, joined, moment, named, say, words, type Sentence } from '../text/sentence.ts';
 import { personText, type Naming } from '../client/sentences/naming.ts';
@@ -20,6 +21,7 @@ import type { OrgId } from '../types/brand.ts';
 import { namespacesOfProposal } from './concerned.ts';
 import { namingIn, type LocalDetails, type Message, type Notice, type NoticeReader } from './notice.ts';
 import { changesText, statementsOf, summaryOf, titlesOf } from './summary.ts';
+import { affectedTeams } from './teams.ts';
 
 /** An author's own vote follows the proposal within moments, and so do the further refusals of one release. */
 const SETTLE_MS = 10_000;
@@ -62,6 +64,7 @@ export function proposalNotice(
     eventType,
     isLast: !isLive(proposal),
     message: () => aboutProposal(reader, proposal, { org, eventType, nowMs }, detailsOf?.(proposal)),
+    affects: () => affectedTeams(reader, proposal),
     ...audienceOf(reader, proposal, detailsOf),
   };
 }
@@ -156,9 +159,11 @@ function aboutProposal(
   const end = deadline === null ? '' : moment(deadline);
   const verb = state === 'OPEN' ? 'approve' : eventType === 'unused' ? 'apply' : 'show';
   const run = `kubectl chain ${verb} proposal/${id}`;
+  const teams = [...new Set(proposal.requirements.flatMap(({ team }) => team ?? []))];
+  const ofTeams = allOf(teams.map((team) => `team ${team}`));
   const status = {
     ...OUTCOMES,
-    waiting: say`is waiting for ${n.namesOrgs ? `the vote of ${org}` : 'votes'} until ${end}`,
+    waiting: say`is waiting for ${ofTeams || (n.namesOrgs ? `the vote of ${org}` : 'votes')} until ${end}`,
     lapsing: isSupportedRatification(proposal)
       ? 'is still not decided'
       : say`is not decided, and its vote ends at ${end}`,
@@ -182,6 +187,7 @@ function aboutProposal(
   return {
     text: joined(text, ' '),
     awaited: state === 'OPEN' || eventType === 'unopposed' ? calledFor(reader, proposal) : [],
+    teams,
     data: {
       id,
       title: titlesOf(proposal).join(', '),

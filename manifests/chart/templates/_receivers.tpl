@@ -12,7 +12,7 @@
 {{- $choices := dict }}
 {{- range $index, $receiver := . }}
 {{- $at := printf "notify.receivers[%d]" $index }}
-{{- if omit $receiver "url" "urlFile" "format" "everyMs" "caFile" "namespaces" "events" "chatNames" }}{{ fail (printf "%s: the fields are url, urlFile, format, everyMs, caFile, namespaces, events and chatNames" $at) }}{{ end }}
+{{- if omit $receiver "url" "urlFile" "format" "everyMs" "caFile" "namespaces" "teams" "events" "chatNames" }}{{ fail (printf "%s: the fields are url, urlFile, format, everyMs, caFile, namespaces, teams, events and chatNames" $at) }}{{ end }}
 {{- range $field, $value := $receiver }}{{ if not $value }}{{ fail (printf "%s.%s: must not be empty" $at $field) }}{{ end }}{{ end }}
 {{- if eq (hasKey $receiver "url") (hasKey $receiver "urlFile") }}{{ fail (printf "%s: give exactly one of url and urlFile" $at) }}{{ end }}
 {{- if and .url (not (regexMatch `(?i)^(https://[^/\s]|http://([^/@]*@)?(localhost|127(\.\d+){3}|\[::1\])(:\d+)?([/?#]|$))` (toString .url))) }}{{ fail (printf "%s.url: must be an https:// address" $at) }}{{ end }}
@@ -21,7 +21,7 @@
 {{- if and .everyMs (not (kindIs "string" .everyMs)) (or (lt (int .everyMs) 1000) (gt (int .everyMs) 86400000)) }}{{ fail (printf "%s.everyMs: must be from 1s to 1d" $at) }}{{ end }}
 {{- include "kubectl-chain.checkAudience" (list $at $receiver) }}
 {{- $target := printf "%v %v" (.format | default "cloudevents") (.urlFile | default .url) }}
-{{- $choice := toJson (pick $receiver "namespaces" "events" "chatNames") }}
+{{- $choice := toJson (pick $receiver "namespaces" "teams" "events" "chatNames") }}
 {{- if ne $choice (get $choices $target | default $choice) }}{{ fail (printf "%s: an earlier receiver has the same address and format; merge the two, or give this receiver its own urlFile" $at) }}{{ end }}
 {{- $_ := set $choices $target $choice }}
 {{- end }}
@@ -32,10 +32,10 @@
 {{- $at := first . }}
 {{- $receiver := last . }}
 {{- $format := toString ($receiver.format | default "cloudevents") }}
-{{- $ofCluster := dict "proposal" "waiting lapsing approved rejected superseded withdrawn expired unavailable unopposed unused lapsed revoked stale failed" "stop" "added" "rollback" "used unstored" "comment" "added" "finding" "open closed" "brake" "open closed" "access" "open used closed" "breakglass" "open used undecided overdue closed" "key" "frozen replaced" "controller" "refused resolved" }}
+{{- $ofCluster := dict "proposal" "waiting lapsing approved rejected superseded withdrawn expired unavailable unopposed unused lapsed revoked stale failed" "stop" "added" "rollback" "used unstored" "comment" "added" "finding" "open closed" "brake" "open closed" "access" "open used closed" "breakglass" "open used undecided overdue closed" "stepin" "open closed" "key" "frozen replaced" "controller" "refused resolved" }}
 {{- $ofNode := dict "quorum" "lost restored" "replica" "lost halted resolved" "certificate" "expiring expired resolved" "clock" "ahead resolved" "tickets" "expiring expired resolved" "gate" "outdated resolved" "volume" "filling resolved" "backup" "overdue resolved" }}
 {{- $types := merge (dict) $ofCluster $ofNode }}
-{{- range $field, $value := pick $receiver "namespaces" "events" "chatNames" }}
+{{- range $field, $value := pick $receiver "namespaces" "teams" "events" "chatNames" }}
 {{- if eq $format "heartbeat" }}{{ fail (printf "%s.%s: a receiver of heartbeats gets no events, so it cannot filter them" $at $field) }}{{ end }}
 {{- $isMap := eq $field "chatNames" }}
 {{- if not (kindIs (ternary "map" "slice" $isMap) $value) }}{{ fail (printf "%s.%s: must be a %s" $at $field (ternary "map" "list" $isMap)) }}{{ end }}
@@ -44,6 +44,9 @@
 {{- range $receiver.namespaces }}
 {{- if not (regexMatch `^[a-z0-9*]([-a-z0-9*]{0,61}[a-z0-9*])?$` .) }}{{ fail (printf "%s.namespaces: each must be the name of a namespace, or a pattern such as shop-*" $at) }}{{ end }}
 {{- end }}
+{{- range $receiver.teams }}
+{{- if not (regexMatch `^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$` .) }}{{ fail (printf "%s.teams: each must be the name of a team" $at) }}{{ end }}
+{{- end }}
 {{- $hasNamespaces := not $receiver.events }}
 {{- range $receiver.events }}
 {{- $kind := first (splitList "." .) }}
@@ -51,7 +54,9 @@
 {{- if not (or (eq . $kind) (has (trimPrefix (printf "%s." $kind) .) (splitList " " (get $types $kind)))) }}{{ fail (printf "%s.events: the types of %s are: %s" $at $kind (get $types $kind)) }}{{ end }}
 {{- $hasNamespaces = or $hasNamespaces (hasKey $ofCluster $kind) }}
 {{- end }}
-{{- if and $receiver.namespaces (not $hasNamespaces) }}{{ fail (printf "%s.namespaces: none of the chosen events has a namespace; leave this out, or add other events" $at) }}{{ end }}
+{{- range $field, $_ := pick $receiver "namespaces" "teams" }}
+{{- if not $hasNamespaces }}{{ fail (printf "%s.%s: none of the chosen events has a namespace; leave this out, or add other events" $at $field) }}{{ end }}
+{{- end }}
 {{- range $member, $name := $receiver.chatNames }}
 {{- $ofTeams := regexMatch `(?i)^([\w.'+-]{1,64}@[a-z0-9][a-z0-9.-]{0,200}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})$` $name }}
 {{- $ofText := regexMatch `^(<@([UW][A-Z0-9]{1,20}|\d{1,20})>|[UW][A-Z0-9]{1,20}|<users/\d{1,30}>|users/\d{1,30}|@[A-Za-z0-9][\w.-]{0,63})$` $name }}

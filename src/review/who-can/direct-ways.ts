@@ -5,6 +5,7 @@ import { deployersOf, HELM_SECRET_NAMES } from '../../governance/deployers/entri
 import { isEnforcedIn } from '../../governance/match.ts';
 import type { Selector } from '../../governance/policy.ts';
 import { HELM_RELEASE } from '../../governance/rights.ts';
+import { ownerOf } from '../../governance/teams/owners.ts';
 import type { Operation } from '../../types/change.ts';
 import { nameOf } from '../cluster/objects.ts';
 import { allows, KUBELET_API, MASTERS, subjectOf, VERBS, type Subject } from '../cluster/rbac.ts';
@@ -53,7 +54,7 @@ export function directWays(facts: Facts, abilities: Abilities, namespace: string
     ...mutatorBackends(facts, abilities, namespace),
     ...privilegedPods(facts, abilities, namespace),
     ...open({ way: 'kubelet', needs: 'credential' }, rbac.holders([KUBELET_API])),
-    ...open({ way: 'break-glass', needs: null }, onCall(facts)),
+    ...open({ way: 'break-glass', needs: null }, onCall(facts, namespace)),
     ...open({ way: 'volumes' }, abilities.who(requests(['UPDATE', 'DELETE'], '', 'persistentvolumes'))),
     ...open({ way: 'nodes' }, abilities.who(requests(['UPDATE', 'DELETE'], '', 'nodes', 'nodes/status'))),
     ...statusReports(facts, namespace),
@@ -165,8 +166,12 @@ function privilegedPods({ namespaces }: Facts, abilities: Abilities, governed: s
   }));
 }
 
-function onCall({ people: { orgs, bindings } }: Facts): readonly Subject[] {
+/** In a team's namespace, only that team can use break-glass and tickets. */
+function onCall({ rules, people: { orgs, bindings, teams } }: Facts, namespace: string): readonly Subject[] {
+  const owner = ownerOf(rules.policies, rules.cluster.name, namespace);
+  const team = teams?.find(({ name }) => name === owner);
   return bindings.flatMap(({ user, org, member }) => {
+    if (team?.members.includes(`${org}/${member}`) === false) return [];
     const person = orgs.find(({ name }) => name === org)?.members.find(({ name }) => name === member);
     return person?.roles.includes('emergency') === true && person.frozen !== true ? [subjectOf(user)] : [];
   });

@@ -3,13 +3,13 @@ import { at, listAt, textAt } from '../../change/json.ts';
 import { utf8Decode } from '../../codec/index.ts';
 import { ACCOUNT_PREFIX } from '../../governance/accounts.ts';
 import { TOKEN_SECRET } from '../../governance/rights.ts';
+import { actingTeams } from '../../modules/committee/teams.ts';
 import type { ClusterId } from '../../types/brand.ts';
-import type { ClusterRecord, Member, UserBinding } from '../../types/chain.ts';
+import type { ClusterRecord, Member, Team, UserBinding } from '../../types/chain.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { GateScopes } from '../../types/zone.ts';
 import { gateScopesOf, type ProvenScopes } from '../chain/gate-scopes.ts';
-import { organisations } from '../chain/state-documents.ts';
-import { userBindings } from '../chain/state-documents.ts';
+import { evaluateOnState, organisations, userBindings } from '../chain/state-documents.ts';
 import { listerOf } from '../cluster/list-of.ts';
 import { nameOf } from '../cluster/objects.ts';
 import { surveyOf, type Survey } from '../cluster/survey.ts';
@@ -24,6 +24,8 @@ export interface People {
     readonly members: readonly Pick<Member, 'name' | 'roles' | 'frozen'>[];
   }[];
   readonly bindings: readonly Pick<UserBinding, 'user' | 'org' | 'member'>[];
+  /** With the committee in those for which it has stepped in. */
+  readonly teams?: readonly Team[];
 }
 
 export interface Facts extends Survey {
@@ -48,7 +50,7 @@ export interface Facts extends Survey {
 
 export async function peopleOf(chain: ChainAccess, cluster: ClusterId): Promise<People> {
   const bindings = await userBindings(chain.reader, cluster);
-  return { orgs: await organisations(chain), bindings };
+  return { orgs: await organisations(chain), bindings, teams: await evaluateOnState(chain.reader, actingTeams) };
 }
 
 /** The facts under the rules in force, for these namespaces. */

@@ -5,7 +5,7 @@ import type { Organisation, UserBinding } from '../../types/chain.ts';
 import { when } from '../configuration/change-review.ts';
 import type { Sources } from '../sources.ts';
 
-type Voting = Pick<Organisation, 'members' | 'votesRequired'> & { readonly name: string };
+type Voting = Pick<Organisation, 'members' | 'votesRequired' | 'committee'> & { readonly name: string };
 
 export const SHARED_KEYS_UNSEEN =
   'whether one person holds keys of several organisations on another machine, or under other names';
@@ -25,7 +25,10 @@ export async function sharedVoterWarnings(
   const held = voting
     .map((org) => ({ ...org, members: org.members.filter(({ key }) => ownKeys.has(keyIdOf(key))) }))
     .filter(({ members }) => members.length > 0);
-  const votes = held.filter(({ members, votesRequired }) => members.length >= votesRequired).length;
+  const votes = held.filter(
+    ({ members, committee, votesRequired }) =>
+      members.filter(({ name }) => committee?.includes(name) ?? true).length >= votesRequired,
+  ).length;
   const needed = quorumOf(voting.length);
   const effect =
     votes >= needed

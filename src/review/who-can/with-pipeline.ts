@@ -1,5 +1,6 @@
 /** A pipeline's key names the author of a change, but it is no person. This finds the policies for which one voter is then enough. */
 import { firstOf } from '../../codec/english.ts';
+import { seatsOf } from '../../governance/approvers.ts';
 import type { Person } from '../../governance/author.ts';
 import { electorsOf, isProposer, thresholdsOf } from '../../governance/electors.ts';
 import { requirementsOf } from '../../governance/requirement.ts';
@@ -18,15 +19,18 @@ export const WITH_PIPELINE = 'one person and a pipeline';
 const APPROVAL = { choice: 'approve', sequence: 1, reason: '', atMs: 0, leaf: 0 as LeafIndex } as const;
 
 /** Whether the chain would approve a proposal of `author` that has no ballot but that of `voter`. */
-function approvalTest({ orgs, teams }: Staff, policy: NamedSpec): (author: Claim, voter: Person) => boolean {
+function approvalTest({ orgs, teams }: Staff, policy: NamedSpec): (author: Claim) => (voter: Person) => boolean {
   const electors = electorsOf(orgs);
   const requirements = requirementsOf([{ ...policy, digest: '' as Hash }]);
-  const [thresholds, roster] = [thresholdsOf(orgs, electors), rosterOf(requirements, orgs, teams)];
-  const terms = { origin: 'propose', reason: 'given', electors, thresholds, roster, requirements } as const;
-  return (author, voter) => {
+  const thresholds = thresholdsOf(orgs, electors);
+  const terms = { origin: 'propose', reason: 'given', electors, thresholds, requirements } as const;
+  return (author) => {
     const requester = { user: '', org: author.org, member: author.member };
-    const votes: readonly Vote[] = [{ ...voter, ...APPROVAL }];
-    return tally({ ...terms, requester, claims: [author], votes }, () => 1).kind === 'approved';
+    const roster = rosterOf(requirements, orgs, teams, requester);
+    return (voter) => {
+      const votes: readonly Vote[] = [{ ...voter, ...APPROVAL }];
+      return tally({ ...terms, requester, roster, claims: [author], votes }, () => 1).kind === 'approved';
+    };
   };
 }
 
@@ -39,11 +43,14 @@ interface Pair {
 function pairsOf(staff: Staff, pipelines: readonly Person[]): readonly Pair[] {
   const enforced = pipelines.length === 0 ? [] : staff.policies.filter(({ spec }) => spec.mode !== 'warn');
   return enforced.flatMap((policy) => {
+    // One ballot fills one seat. This spares a large company a count for each voter under the policy of each team.
+    if (seatsOf(policy.spec.require.approvers) > 1) return [];
     const isApproved = approvalTest(staff, policy);
     return pipelines.flatMap((pipeline) =>
       voterIds(staff.orgs)
-        .filter((voter) => isApproved({ ...pipeline, sequence: 0, nonVoting: true }, personOf(voter)))
-        .map((voter) => ({ policy: policy.name, pipeline: idOf(pipeline), voter })),
+        .map(personOf)
+        .filter(isApproved({ ...pipeline, sequence: 0, nonVoting: true }))
+        .map((voter) => ({ policy: policy.name, pipeline: idOf(pipeline), voter: idOf(voter) })),
     );
   });
 }
@@ -70,7 +77,7 @@ export function futurePipelineNotes(staff: Staff, policy: NamedSpec): readonly s
   const isApproved = approvalTest(staff, policy);
   const canActAlone = voterIds(staff.orgs)
     .map(personOf)
-    .some((voter) => isApproved({ ...voter, sequence: 0 }, voter));
+    .some((voter) => isApproved({ ...voter, sequence: 0 })(voter));
   const imagined = staff.orgs.map(({ name }) => ({ org: name, member: '' }));
   return when(
     !canActAlone && pairsOf({ ...staff, policies: [policy] }, imagined).length > 0,

@@ -1,5 +1,5 @@
 /** What the chat of a team hears in a company with one node. */
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { receiverSchema, type Receiver } from '../../../src/config/receiver.ts';
 import { USUAL_RESOURCES } from '../../../src/governance/emergency.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
@@ -10,6 +10,8 @@ import { ALONE } from '../../../src/notify/turn.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { standardSpec } from '../../../src/review/configuration/policies/standard-spec.ts';
 import { ALPHA, company, decideBy, newcomer, newestProposal } from '../modules/committee/company.ts';
+import { stepInForPay } from '../modules/committee/step-ins.ts';
+import { ballots, changeIn, FOUNDERS, PAY, SHOP, teamOfAlpha, twoTeams } from '../modules/committee/two-teams.ts';
 import { HOUR_MS, planOf } from '../modules/emergency/acts.ts';
 import { findingBy } from '../modules/findings/findings.ts';
 import { changeOf, CLUSTER, sha256, type TestChain } from '../state-machine/test-chain.ts';
@@ -228,4 +230,65 @@ test('the start and the end of a planned brake are announced, but not those of a
   ]);
   chain.advance(HOUR_MS).block();
   expect(await texts()).toEqual([expect.stringMatching(/^the planned brake\/1 for "the sale" has ended/)]);
+});
+
+describe('in a company with a committee and teams', () => {
+  const chatNames = Object.fromEntries([...FOUNDERS, ...PAY, ...SHOP].map((name) => [name, `@${name}`]));
+  beforeEach(() => void (chain = twoTeams()));
+
+  /** The type of each event, its teams, and whom it mentions. */
+  const heard = async (): Promise<string[]> =>
+    (await news()).map(({ type, data: { teams = [], mentions = [] } }) =>
+      [type.replace('dev.kubectl-chain.', ''), teams, (mentions as { member: string }[]).map(({ member }) => member)]
+        .join(' ')
+        .trim(),
+    );
+
+  function proposedIn(namespace: string, member: string): void {
+    const change = changeIn(namespace, member);
+    chain.propose('alpha', [change], { member });
+    details.set(newestProposal(chain), encodeDetails(detailsOf([{ ...change, binding: 'diff' }])!));
+    ballots(chain, newestProposal(chain), [member]);
+  }
+
+  test('a change calls only its team, and a vote on the configuration only the committee', async () => {
+    await start({ chatNames });
+    proposedIn('pay', 'sam');
+    signed(newcomer('dan'));
+    expect(await heard()).toEqual(['proposal.waiting pay ian,joy,kim', 'proposal.waiting  bob,cat']);
+  });
+
+  test('a receiver that is limited to a team hears of its namespaces, and not of those of another', async () => {
+    await start({ teams: ['shop'] });
+    proposedIn('pay', 'ian');
+    proposedIn('shop', 'sam');
+    expect(await texts()).toEqual([expect.stringMatching(/^proposal\/3 by sam is waiting for team shop until /)]);
+  });
+
+  test('a team is called when a vote on its members begins, and when it passes', async () => {
+    await start({ chatNames });
+    const id = signed(teamOfAlpha(chain, 'shop', ...SHOP, 'ian'));
+    expect(await heard()).toEqual(['proposal.waiting shop bob,cat,sam,sue']);
+    ballots(chain, id, ['bob']);
+    expect(await heard()).toEqual(['proposal.approved shop ian,sam,sue']);
+  });
+
+  test('a team hears that its policy has ended, although the state no longer says whose it was', async () => {
+    await start({ chatNames, teams: ['pay'] });
+    const replaces = chain.policies().find(({ name }) => name === 'pay')!.digest;
+    chain.configure('alpha', [{ type: 'policy-delete', name: 'pay', replaces }], 'ann');
+    expect(await heard()).toEqual([]);
+    ballots(chain, newestProposal(chain), FOUNDERS);
+    expect(await heard()).toEqual(['proposal.approved pay ian,joy,kim']);
+  });
+
+  test('a team is told when a step-in begins and ends, and an extension is no end', async () => {
+    await start({ chatNames, events: ['stepin'] });
+    for (const forMs of [HOUR_MS, 2 * HOUR_MS]) {
+      stepInForPay(chain, forMs);
+      expect(await heard()).toEqual(['stepin.open pay ian,joy,kim']);
+    }
+    chain.advance(2 * HOUR_MS).block();
+    expect(await heard()).toEqual(['stepin.closed pay ian,joy,kim']);
+  });
 });

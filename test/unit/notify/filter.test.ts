@@ -19,6 +19,7 @@ test.each([
   [{ events: [] }, 'would get nothing'],
   [{ namespaces: [] }, 'would get nothing'],
   [{ namespaces: ['Shop'] }, 'must be the name of a namespace'],
+  [{ teams: ['pay-*'] }, 'must be the name of a team'],
   [{ namespaces: ['shop'], events: ['volume'] }, 'none of the chosen events has a namespace'],
   [{ format: 'heartbeat', events: ['brake'] }, 'gets no events'],
   [{ format: 'text', chatNames: { bob: 'bob' } }, 'must name one person'],
@@ -56,6 +57,7 @@ test('node set changes the filters and chat names of a receiver, and keeps the r
   const set = (flags: ReceiverFlags) =>
     withReceivers(values, receiverEdits({ receiver: ['chat'], ...flags })!).notify.receivers;
   expect(set({ onlyNamespaces: 'shop,cart' })).toEqual([{ ...chat, namespaces: ['shop', 'cart'] }]);
+  expect(set({ onlyTeams: 'pay' })).toEqual([{ ...chat, teams: ['pay'] }]);
   expect(set({ onlyEvents: '', chatName: ['ann=', 'cat=@cat'] })).toEqual([
     { ...chat, events: undefined, chatNames: { bob: 'U2', cat: '@cat' } },
   ]);

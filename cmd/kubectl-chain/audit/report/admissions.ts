@@ -241,6 +241,11 @@ export class Admissions {
         ...own,
       ],
     };
-    return { row: approved, isUncertain: isChange && proposal.uncertain > 0 };
+    // Helm's Secrets have no votes of their own.
+    const marked =
+      basis === 'helm-storage'
+        ? approved
+        : this.#decisions.configuration.committees.marked(approved, proposal, votes ?? proposal.votes);
+    return { row: marked, isUncertain: isChange && proposal.uncertain > 0 };
   }
 }

@@ -1,6 +1,7 @@
 import type { LoggedBlock, LoggedRecord, LogRange } from '../../../../src/client/log-range.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
+import { ownerOf } from '../../../../src/governance/teams/owners.ts';
 import { INCIDENT_MS_MAX } from '../../../../src/schema/limits.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { version } from '../../../../src/version.ts';
@@ -21,6 +22,7 @@ import { Observers } from './observers.ts';
 import { HANDLED, judgedGap } from './gate/gap-effects.ts';
 import { openGates, scopePeriods } from './gate/open-gates.ts';
 import { openZoneGaps } from './gate/open-zones.ts';
+import { committeeTerms, ownerTerms, type CommitteeTerm, type OwnerTerm } from './owners.ts';
 import type { Progress } from './progress.ts';
 import { recordingGaps } from './recording-gaps.ts';
 import { EXCEPTIONS, newRow, timeText, type Exception, type Row } from './row.ts';
@@ -64,6 +66,9 @@ export interface Summary extends Counts {
   readonly controlPlaneWrites: number;
   /** Of the plugin. */
   readonly version: string;
+  /** Empty while every voter was in the committee, because none was named. */
+  readonly committees: readonly CommitteeTerm[];
+  readonly owners: readonly OwnerTerm[];
 }
 
 /** The account of a period, from nodes or from an export. Its rows are on disk, so memory does not grow with their number. */
@@ -122,7 +127,7 @@ export class Report {
   *rowsOf(exception: Exception | null): Generator<Row> {
     const others = this.#others
       .filter((row) => row.exception === exception)
-      .map((row) => this.#brakes.withPassed(this.#ends.applyTo(this.decisions.amended(row))))
+      .map((row) => this.#brakes.withPassed(this.#ends.applyTo(this.decisions.amended(this.#withTeam(row)))))
       .filter(({ until }) => until === undefined || until === null || Date.parse(until) >= this.scope.sinceMs)
       .toSorted((a, b) => Date.parse(a.time) - Date.parse(b.time))
       .toReversed();
@@ -131,6 +136,12 @@ export class Report {
       yield this.#withStored(row);
     }
     yield* others.toReversed();
+  }
+
+  #withTeam(row: Row): Row {
+    if (row.namespace === '') return row;
+    const team = ownerOf(this.decisions.configuration.policies.allAt(Date.parse(row.time)), row.cluster, row.namespace);
+    return team === undefined ? row : { ...row, team };
   }
 
   #withStored(row: Row): Row {
@@ -207,11 +218,13 @@ export class Report {
       refused: changes.refused,
       controlPlaneWrites: changes.controlPlaneWrites,
       version,
+      committees: committeeTerms(configuration, scope),
+      owners: ownerTerms(configuration, scope),
     };
   }
 
   #keep(change: Change): void {
-    const row = this.#brakes.marked(change.row);
+    const row = this.#brakes.marked(this.#withTeam(change.row));
     const spool = this.#spools.get(row.exception) ?? new Spool();
     this.#spools.set(row.exception, spool);
     spool.add(row);
@@ -250,7 +263,9 @@ export class Report {
       // An access or a brake from before the period may still hold in it.
       overlapsPeriod(this.scope, Date.parse(time), Date.parse(until ?? time)),
     );
-    for (const { row } of votes) this.#others.push(row);
+    const { committees } = this.decisions.configuration;
+    for (const { change, row } of votes)
+      this.#others.push(change.type === 'step-in' ? committees.withRealEnd(row, change.team) : row);
     return votes.filter(({ change }) => change.type === 'amendment-put' && change.action === 'retract').length;
   }
 

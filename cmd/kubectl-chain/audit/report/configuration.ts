@@ -1,5 +1,5 @@
 import type { TimedSet } from '../../../../src/client/approvals/period.ts';
-import { configTitle, descriptorIn } from '../../../../src/client/config-title.ts';
+import { descriptorIn } from '../../../../src/client/config-title.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { versionActivatedBy } from '../../../../src/client/upgrade-marks.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
@@ -56,8 +56,10 @@ import { configPolicyWeakenings, paramsWeakenings } from '../../../../src/review
 import { anyCompanyLines, placedDeployers } from '../../../../src/review/coverage/deployers.ts';
 import { canonical, policyChangeWeakenings } from '../../../../src/review/configuration/policies/review-policy.ts';
 import { reviewStore } from '../../../../src/review/configuration/others/review-store.ts';
-import { approversOf, authorOf, fourEyesOf, inForceMs, reasonOf, type Voters } from '../history/approvals/approvers.ts';
-import { agreedBy, newRow, timeText, type Row } from './row.ts';
+import { inForceMs, type Voters } from '../history/approvals/approvers.ts';
+import { Committees } from './committees.ts';
+import { rowOf, type Effect } from './configuration-row.ts';
+import { timeText, type Row } from './row.ts';
 import { Versions } from './versions.ts';
 import { grantText } from '../../../../src/review/configuration/emergencies/review-access.ts';
 import { teamAfter, teamEffects } from '../../../../src/review/configuration/committee/review-team.ts';
@@ -78,12 +80,6 @@ export interface VotedPolicy extends Policy, Voted {
   readonly origin: Voted;
 }
 
-interface Effect {
-  readonly weakenings?: readonly string[];
-  readonly notes?: readonly string[];
-  readonly diff?: readonly string[];
-}
-
 /** For what voters must weigh, but leaves the rules as strict as they were. */
 const asNotes = ({ weakenings = [], notes = [], ...effect }: Effect): Effect => ({
   ...effect,
@@ -97,6 +93,7 @@ export class Configuration implements Voters {
   /** By organisation: how many of its members make its vote. */
   readonly votesRequired = new Versions<number>();
   readonly teams = new Versions<Team>();
+  readonly committees = new Committees(this.teams);
   /** Hashes of erased contents. */
   readonly erased = new Set<string>();
   readonly amendments = new Map<number, Amendment>();
@@ -124,6 +121,7 @@ export class Configuration implements Voters {
     this.#createdMs = genesis.createdMs;
     for (const { name, members } of genesis.orgs) this.#addMembers(name, members, 0);
     for (const { name, votesRequired } of genesis.orgs) this.votesRequired.put(name, 0, votesRequired);
+    for (const { name, committee } of genesis.orgs) if (committee) this.committees.seats.put(name, 0, committee);
     this.#params = genesis.params;
     this.#configPolicy = genesis.configPolicy;
     for (const { name, spec } of genesis.policies)
@@ -132,11 +130,10 @@ export class Configuration implements Voters {
     for (const binding of genesis.bindings) this.#apply({ type: 'binding-put', binding, replaces: null }, 0, 0);
     const lastBallot = ({ votes }: Proposal): number => Math.max(0, ...votes.map(({ leaf }) => leaf));
     for (const proposal of executed.toSorted((a, b) => inForceMs(a) - inForceMs(b) || lastBallot(a) - lastBallot(b)))
-      for (const change of proposal.config)
-        this.changes.push({
-          change,
-          row: rowOf(proposal, change, this.#apply(change, inForceMs(proposal), proposal.id), this),
-        });
+      for (const change of proposal.config) {
+        const row = rowOf(proposal, change, this.#apply(change, inForceMs(proposal), proposal.id), this);
+        this.changes.push({ change, row: this.committees.marked(row, proposal, proposal.votes) });
+      }
   }
 
   /** ORG/MEMBER if the Kubernetes user was bound to a person then, and otherwise the user. */
@@ -177,10 +174,16 @@ export class Configuration implements Voters {
         : [voted, { ...voted, key: member.key }].flatMap((one) => [one, { ...one, frozen: true as const }]);
     const before = versions.find((one) => versionOf(one) === replaces) ?? versions[0];
     const staff = { teams: this.teams.allAt(timeMs), policies: this.policies.allAt(timeMs) };
-    if (!member.roles.includes('member')) this.#leaveTeams(timeMs, (id) => id === who);
-    const effect = { ...memberEffects(who, before, member, staff), diff: yamlDiff(undefined, member) };
+    const left = member.roles.includes('member') ? [] : this.#leave(org, member.name, timeMs);
+    const { notes = [], ...effects } = memberEffects(who, before, member, staff);
+    const effect = { ...effects, notes: [...notes, ...left], diff: yamlDiff(undefined, member) };
     // A new colleague weakens nothing, unless he may act alone.
     return replaces === null && !member.roles.includes('emergency') ? asNotes(effect) : effect;
+  }
+
+  #leave(org: string, name: string, timeMs: number): readonly string[] {
+    this.#leaveTeams(timeMs, (id) => id === `${org}/${name}`);
+    return this.committees.leave(org, name, timeMs);
   }
 
   #leaveTeams(timeMs: number, isGone: (id: string) => boolean): void {
@@ -221,8 +224,9 @@ export class Configuration implements Voters {
         return { ...this.#apply(put, timeMs, proposal), weakenings: exemptionWeakenings(exemptions) };
       }
       case 'committee-put':
+        return this.committees.put(change, timeMs);
       case 'step-in':
-        return {};
+        return { notes: this.committees.stepIn(change, timeMs, proposal) };
       case 'cluster-put': {
         const after = votedCluster(this.clusters.at(change.cluster.name, timeMs), change.cluster);
         const before = this.clusters.put(after.name, timeMs, after);
@@ -254,8 +258,7 @@ export class Configuration implements Voters {
         return { weakenings: [thawEffect(change)] };
       case 'member-delete':
         this.#voters.put(`${change.org}/${change.name}`, timeMs, false);
-        this.#leaveTeams(timeMs, (id) => id === `${change.org}/${change.name}`);
-        return {};
+        return { notes: this.#leave(change.org, change.name, timeMs) };
       case 'team-put':
       case 'team-delete': {
         const after = teamAfter(change);
@@ -274,6 +277,7 @@ export class Configuration implements Voters {
         if (descriptor === undefined) return {};
         if (change.type === 'validator-join') {
           this.#addMembers(descriptor.org, descriptor.members, timeMs);
+          this.committees.join(descriptor.org, descriptor.members, timeMs);
           this.votesRequired.put(descriptor.org, timeMs, descriptor.votesRequired);
           return { weakenings: joinWeakenings(descriptor) };
         }
@@ -282,6 +286,7 @@ export class Configuration implements Voters {
       }
       case 'validator-remove': {
         this.#leaveTeams(timeMs, (id) => id.startsWith(`${change.org}/`));
+        this.committees.seats.put(change.org, timeMs, undefined);
         const before = this.validatorsAt(timeMs - 1);
         const shrinks = before.some(({ org }) => org === change.org);
         return { weakenings: removalWeakenings(change.org, shrinks ? before.length : undefined) };
@@ -331,37 +336,4 @@ export class Configuration implements Voters {
         return {};
     }
   }
-}
-
-const OWN_EXCEPTIONS: { readonly [T in ConfigChange['type']]?: Row['exception'] } = {
-  'brake-set': 'brake',
-  'access-grant': 'access',
-};
-
-/** Of what a vote allows or stops only for a time. */
-function endOf(change: ConfigChange, timeMs: number): Pick<Row, 'until'> {
-  if (change.type === 'access-grant') return { until: timeOf(timeMs + change.forMs) };
-  return change.type === 'brake-set' && change.untilMs !== 0 ? { until: timeOf(change.untilMs) } : {};
-}
-
-function rowOf(proposal: Proposal, change: ConfigChange, effect: Effect, voters: Voters): Row {
-  const { weakenings = [], notes = [], diff = [] } = effect;
-  const eyes = fourEyesOf(proposal, voters);
-  const own = eyes.selfApprovals;
-  const exception = weakenings.length > 0 ? 'weakened' : own.length > 0 ? 'self-approved' : null;
-  return newRow('configuration', inForceMs(proposal), {
-    exception: OWN_EXCEPTIONS[change.type] ?? exception,
-    operation: 'CONFIGURE',
-    object: configTitle(change),
-    author: authorOf(proposal),
-    approvers: approversOf(proposal),
-    ...agreedBy(eyes),
-    reason: reasonOf(proposal),
-    policies: proposal.requirements.map(({ policy }) => policy),
-    proposal: proposal.id,
-    ...(proposal.source && { source: proposal.source }),
-    ...endOf(change, inForceMs(proposal)),
-    notes: [...weakenings, ...own, ...notes],
-    diff,
-  });
 }

@@ -22,6 +22,8 @@ const NOUNS = {
   gap: 'gap(s) in the records',
   unobserved: 'period(s) without proof of monitoring',
   'frozen-key': 'frozen key(s)',
+  'step-in': 'step-in(s) of the committee',
+  'stepped-in': 'proposal(s) that the committee approved for a team',
 } satisfies Record<Exception, string> & Record<string, string>;
 
 type Kind = keyof typeof NOUNS;
@@ -41,13 +43,14 @@ export interface Occurrence {
 export const occurrenceText = (kind: Kind, count: number): string =>
   `${count} ${NOUNS[kind].replace('(s)', count === 1 ? '' : 's')}`;
 
-function kindOf(exception: Exception, type: Row['type']): Kind {
+function kindOf(exception: Exception, { type, stepIn }: Row): Kind {
+  if (exception === 'step-in' && stepIn !== undefined) return 'stepped-in';
   if (exception === 'brake' && type === 'configuration') return 'brake-vote';
   if (exception === 'finding' && type === 'change') return 'impersonated';
   return exception === 'warned' && type === 'event' ? 'suspended' : exception;
 }
 
-const COUNTED_BY_PROPOSAL: readonly Kind[] = ['access', 'brake-vote', 'self-approved', 'weakened'];
+const COUNTED_BY_PROPOSAL: readonly Kind[] = ['access', 'brake-vote', 'self-approved', 'weakened', 'stepped-in'];
 
 export class Occurrences {
   readonly #counts = new Map<Kind, Occurrence>();
@@ -58,7 +61,7 @@ export class Occurrences {
     // Its finding has a row too, and is the exception.
     if (!isException(row) || row.bypass !== undefined) return;
     const { exception } = row;
-    const kind = kindOf(exception, row.type);
+    const kind = kindOf(exception, row);
     const release = kind === 'other-company' ? row.grant?.proposal : undefined;
     const id = row.incident ?? release ?? (COUNTED_BY_PROPOSAL.includes(kind) ? row.proposal : null);
     const wasUnresolved = this.#seen.get(`${kind} ${id}`);

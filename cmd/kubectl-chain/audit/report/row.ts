@@ -24,6 +24,7 @@ export const EXCEPTIONS = [
   'gap',
   'unobserved',
   'frozen-key',
+  'step-in',
 ] as const;
 export type Exception = (typeof EXCEPTIONS)[number];
 
@@ -106,6 +107,10 @@ export interface Row {
   readonly secondPerson?: boolean;
   /** Only if one person approved what no voter had asked for. */
   readonly agreedBy?: typeof WITH_PIPELINE;
+  /** Only if a team owned the namespace at that time, or the committee stepped in for it. */
+  readonly team?: string;
+  /** Only if the committee approved it in place of a team: the proposal that let it step in. */
+  readonly stepIn?: number;
   /** Only on a port-forward to a node's own pod, with which the plugin reads the chain. */
   readonly readsChain?: true;
   /** Of the proposal, or else of its approvers; of the incident; or of the vote that accepted a finding. */

@@ -2,8 +2,9 @@ import { jsonText } from '../../core/output/json.ts';
 import { apiVersion } from '../../core/output/print.ts';
 import { tableLine } from '../../core/output/table.ts';
 import { sourceText } from '../../../../src/review/proposal/source.ts';
-import type { Report } from './collect.ts';
+import type { Report, Summary } from './collect.ts';
 import { headlineLists } from './headline.ts';
+import { termText } from './owners.ts';
 import { approverText, effectText, ratificationText, referenceOf, shortTime, type Row } from './row.ts';
 import { inline, multiline } from '../../../../src/text/terminal.ts';
 
@@ -65,6 +66,19 @@ function wrapped(phrases: readonly string[]): string {
   return lines.join(',\n  ');
 }
 
+/** A company in which no team owns anything needs no word about its committee. */
+function ownerLines(summary: Summary): readonly string[] {
+  const { committees, owners } = summary;
+  if (owners.length === 0) return [];
+  return [
+    ...committees.map((term) => `committee of ${term.org}, ${termText(term, summary)}: ${term.members.join(', ')}`),
+    ...owners.map(
+      (term) =>
+        `owner of ${term.namespaces.join(', ')}, ${termText(term, summary)}: team ${term.team}; a change needs ${term.votes}`,
+    ),
+  ].map(inline);
+}
+
 /** Like `table`, without holding the rows. */
 export function* tableLines(report: Report, withHeaders: boolean): Generator<string> {
   const headers = TABLE.map(([header]) => header);
@@ -75,7 +89,8 @@ export function* tableLines(report: Report, withHeaders: boolean): Generator<str
     widths = cellsOf(row).map(({ length }, i) => Math.max(widths[i] ?? 0, Math.min(length, COLUMN_WIDTH_MAX)));
     isEmpty = false;
   }
-  if (withHeaders) yield `${headlineLists(report.summary).map(wrapped).join('\n')}\n`;
+  const firstLines = [...headlineLists(report.summary).map(wrapped), ...ownerLines(report.summary)];
+  if (withHeaders) yield `${firstLines.join('\n')}\n`;
   if (withHeaders && !isEmpty) yield `\n${tableLine(headers, widths)}`;
   for (const row of report.rows()) yield tableLine(cellsOf(row), widths);
 }
@@ -118,6 +133,8 @@ const CSV: readonly Column[] = [
   ['Finding', ({ finding }) => numberCell(finding ?? null)],
   ['Effect of an outage', (row) => textCell(effectText(row))],
   ['Agreed by', ({ agreedBy = '' }) => agreedBy],
+  ['Team', ({ team = '' }) => textCell(team)],
+  ['Step-in', ({ stepIn }) => numberCell(stepIn ?? null)],
 ];
 
 /** RFC 4180. Without the byte order mark, Excel does not read it as UTF-8. */

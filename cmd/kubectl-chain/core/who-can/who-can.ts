@@ -1,7 +1,7 @@
 import { organisations } from '../../../../src/review/chain/state-documents.ts';
 import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import { clusterOf, withClusterContext, withReadSession, type Session } from '../chain/session.ts';
-import { registeredClusters, userBindings } from '../../../../src/review/chain/state-documents.ts';
+import { evaluateOnState, registeredClusters, userBindings } from '../../../../src/review/chain/state-documents.ts';
 import { readStaff } from '../../../../src/review/chain/staff.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { checkNamespace } from '../../../../src/review/cluster/resource-types.ts';
@@ -21,7 +21,11 @@ import { SHARED_KEYS_UNSEEN, sharedVoterWarnings } from '../../../../src/review/
 import { NEVER_SEEN, unreadLines } from '../../../../src/review/who-can/summary.ts';
 import { pipelineWarnings } from '../../../../src/review/who-can/with-pipeline.ts';
 import { ownKeyIds } from '../chain/own-keys.ts';
-import { tell } from '../terminal/tell.ts';
+import { committeeIds, withStepIns } from '../../../../src/governance/teams/roster.ts';
+import { stepInsOf } from '../../../../src/modules/committee/teams.ts';
+import { ownershipOf } from '../../../../src/review/who-can/ownership.ts';
+import { ownershipLines } from './ownership-lines.ts';
+import { answer, tell } from '../terminal/tell.ts';
 
 const view: View<Answer> = {
   kind: 'Way',
@@ -47,15 +51,21 @@ export async function whoCan(terminal: Terminal, [word]: readonly string[], opti
     ]);
     const [unread, rows] = [[...facts.unread, ...read.unread], rightRows(rights)];
     const answers = whoCanChange(facts, namespace, grantedWays(rights));
-    await printList(terminal, options, view, answers, { namespace, unread, rights: rows });
+    const [staff, stepIns] = [await readStaff(session), await evaluateOnState(session.reader, stepInsOf)];
+    const company = { ...staff, policies: rules.policies, stepIns, bindings: facts.people.bindings };
+    const owner = ownershipOf(company, { cluster: rules.cluster.name, namespace }, answers) ?? null;
+    const committee = committeeIds(staff.orgs);
+    await printList(terminal, options, view, answers, { namespace, unread, rights: rows, committee, owner });
     // Scripts that read the rows take each for somebody who can act alone.
-    if (isTable(options) && options.headers !== false && rows.length > 0) terminal.stdout(`\n${rightsTable(rows)}`);
+    const isForPerson = isTable(options) && options.headers !== false;
+    if (isForPerson && rows.length > 0) terminal.stdout(`\n${rightsTable(rows)}`);
+    if (isForPerson && owner !== null) answer(terminal, '', ...ownershipLines(owner, committee, staff.orgs.length > 1));
     const covered = coveredNamespaces(rules);
     const { orgs, shared } = await votersOf(session);
     const policies = rules.policies.filter(
       (policy) => overlaps(namespace, coveredNamespaces({ ...rules, policies: [policy] })).length > 0,
     );
-    const withPipeline = pipelineWarnings({ ...(await readStaff(session)), policies });
+    const withPipeline = pipelineWarnings({ ...staff, teams: withStepIns(staff.teams, stepIns, staff.orgs), policies });
     const remarks = [
       ...[...shared, ...withPipeline].map((line) => `warning: ${line}`),
       ...when(

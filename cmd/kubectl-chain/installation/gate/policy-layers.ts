@@ -18,6 +18,7 @@ import { checkNames } from '../../configuration/policies/served-resources.ts';
 import { nameOf, namespaceOf } from '../../../../src/review/cluster/objects.ts';
 import { selects } from '../../core/prediction/mutating-webhooks.ts';
 import { pipelineWarnings, WITH_PIPELINE } from '../../../../src/review/who-can/with-pipeline.ts';
+import { committeeLayers } from './committee-layer.ts';
 import { withProblems, type Layer } from './layer.ts';
 
 /** Whether the policies protect what they seem to protect. */
@@ -29,13 +30,13 @@ export async function policyLayers(
 ): Promise<readonly Layer[]> {
   const rules = { cluster, policies };
   const covered = coveredNamespaces(rules);
-  const withPipeline = pipelineWarnings({ ...(await readStaff(session)), policies });
+  const staff = { ...(await readStaff(session)), policies };
   const layers = await Promise.all([
     namesLayer(session, policies),
     workloadsLayer(kube, rules, covered),
     ...(covered.length === 0 ? [] : [waysInLayer(kube, rules, covered)]),
   ]);
-  return [...layers, ...secondPersonLayers(withPipeline)];
+  return [...layers, ...secondPersonLayers(pipelineWarnings(staff)), ...committeeLayers(staff)];
 }
 
 function secondPersonLayers(warnings: readonly Text[]): readonly Layer[] {

@@ -81,6 +81,10 @@ export const nodeCommands: readonly CommandDefinition[] = [
             "for --receiver: send only events about these namespaces, such as shop,cart-*; '' for all",
           )
           .option(
+            '--only-teams <names>',
+            "for --receiver: send only events about these teams and the namespaces that they own; '' for all",
+          )
+          .option(
             '--only-events <kinds>',
             "for --receiver: send only these kinds of events, such as finding,proposal.waiting; '' for all",
           )

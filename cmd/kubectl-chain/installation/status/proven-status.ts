@@ -1,5 +1,6 @@
 import { findingAdvice } from '../../../../src/client/sentences/findings.ts';
 import { namingOf } from '../../../../src/client/sentences/naming.ts';
+import { stepInJson, stepInSentence } from '../../../../src/client/sentences/step-in.ts';
 import { note, warning, type Problem } from '../../../../src/client/problems/problem.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
 import { command, moment, say } from '../../../../src/text/sentence.ts';
@@ -13,6 +14,7 @@ import {
   EQUIVOCATIONS_KEY,
   JOINERS_KEY,
   REPLICAS_KEY,
+  STEP_INS_KEY,
   type EquivocationSummary,
 } from '../../../../src/modules/committee/state-keys.ts';
 import { BRAKES_KEY } from '../../../../src/modules/emergency/state-keys.ts';
@@ -88,6 +90,7 @@ export async function provenPart(
     STORE_KEY,
     STORE_ANCHOR_KEY,
     OTHER_ROLLBACKS_KEY,
+    STEP_INS_KEY,
   ]);
   const names = documentOf(values, KEY.clusters) ?? [];
   const open = await openFindings(reader, names);
@@ -108,6 +111,7 @@ export async function provenPart(
   const doubleSigners = describeEquivocations(documentOf(values, EQUIVOCATIONS_KEY) ?? {});
   const exceptions = await emergencies(reader, values, nowMs);
   const rollbacks = await otherRollbacks(session, documentOf(values, OTHER_ROLLBACKS_KEY)?.listed ?? [], nowMs);
+  const stepIns = (documentOf(values, STEP_INS_KEY) ?? []).map(stepInJson);
   const naming = namingOf(documentOf(values, KEY.orgs)?.length ?? 0, names.length);
   return {
     isSettling: clusters.some(({ isSettling }) => isSettling),
@@ -126,6 +130,7 @@ export async function provenPart(
     voting,
     releases: values.get(RELEASES_KEY) === undefined ? [] : await releasesNow(reader, nowMs),
     ...(rollbacks.length > 0 && { rollbacks }),
+    ...(stepIns.length > 0 && { stepIns }),
     records,
     doubleSigners,
     clusters: clusters.map(clusterJson),
@@ -133,6 +138,7 @@ export async function provenPart(
     problems: [
       ...when(!freshness.isFresh, warning('not-fresh', `this status may be out of date: ${freshness.reason}`)),
       ...joiners.map(joiningProblem),
+      ...stepIns.map((one) => warning('step-in', stepInSentence(one))),
       ...rollbacks.map((one) => rollbackProblem(one, names.length > 1)),
       ...ratificationLines(exceptions, naming).map((line) => warning('ratification', line)),
       ...brokenTicketLines(exceptions).map((line) => warning('ticket-reused', line)),

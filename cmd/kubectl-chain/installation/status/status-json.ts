@@ -1,4 +1,5 @@
 import type { Problem } from '../../../../src/client/problems/problem.ts';
+import type { StepInJson } from '../../../../src/client/sentences/step-in.ts';
 import type { SpoolTotals } from '../../../../src/modules/admission/types.ts';
 import type { FailClosed } from '../../../../src/types/chain.ts';
 import type { EmergenciesJson } from '../../emergency/emergencies.ts';
@@ -51,6 +52,8 @@ export interface StatusJson extends EmergenciesJson {
   readonly releases: readonly ReleaseJson[];
   /** Only if users have rolled back the releases of other companies in the last week; newest first. */
   readonly rollbacks?: readonly RollbackJson[];
+  /** Only while the committee acts for teams. */
+  readonly stepIns?: readonly StepInJson[];
   /** Writes of the control plane that each node recorded in the log, and how many it reports as lost. */
   readonly records: readonly ({ readonly node: string } & SpoolTotals)[];
   /** Validators for which the log has two conflicting signatures for one step; never removed. */

@@ -53,7 +53,7 @@ describe('the report', () => {
     expect(summary.verdict.notes.join()).toContain(PHRASE);
     const printed = async (format: string) => (await audited.world.run('report', `-o=${format}`)).out;
     expect(await printed('table')).toMatch(new RegExp(`1 change by ${PHRASE}[^]*deployments.*${PHRASE}`));
-    expect(await printed('csv')).toContain(`,no,,,,,${PHRASE}\r\n`);
+    expect(await printed('csv')).toContain(`,no,,,,,${PHRASE},,\r\n`);
     expect(await printed('html')).toContain(`no second person: ${PHRASE}`);
   });
 
@@ -104,12 +104,12 @@ describe('the report', () => {
       writeFileSync(file, edit((await world.run('report', ...flags)).out));
       return (await world.run('report', ...flags, `--verify=${file}`)).out;
     };
-    const withoutLastColumn = (text: string): string => text.replaceAll(/,[^,]*\r\n/g, '\r\n');
+    const withoutNewColumns = (text: string): string => text.replaceAll(/(,[^,\r]*){3}\r\n/g, '\r\n');
     const overstated = (text: string): string => text.replace(/(alpha\/eve.*),no,/, '$1,yes,');
     release({ user: 'ci' }, 'bob');
-    expect(await verdict(withoutLastColumn)).toMatch(/^MATCH/);
+    expect(await verdict(withoutNewColumns)).toMatch(/^MATCH/);
     release({ member: 'eve' }, 'bob');
-    expect(await verdict((text) => overstated(withoutLastColumn(text)))).toMatch(/^UNPROVEN: .*0\.6\.0/);
+    expect(await verdict((text) => overstated(withoutNewColumns(text)))).toMatch(/^UNPROVEN: .*0\.6\.0/);
     expect(await verdict(overstated)).toMatch(/^DIFFERENT/);
   });
 
@@ -121,7 +121,7 @@ describe('the report', () => {
     const file = join(world.home, 'report');
     const flags = [`--as-of=${new Date(chain.nowMs).toISOString()}`, `-o=${format}`];
     const { out } = await world.run('report', ...flags);
-    const earlier = out.replaceAll(/,[^,\r]*\r\n/g, '\r\n').replace('add team shop', 'team-put shop');
+    const earlier = out.replaceAll(/(,[^,\r]*){3}\r\n/g, '\r\n').replace('add team shop', 'team-put shop');
     const verdict = async (text: string): Promise<string> => {
       writeFileSync(file, text);
       return (await world.run('report', ...flags, `--verify=${file}`)).out;
@@ -156,7 +156,7 @@ describe('a review', () => {
     writeFileSync(passphrase, 'secret\n');
     const flags = ['--org=alpha', '--role=proposer', `--passphrase-file=${passphrase}`];
     const { out } = await world.run('keys', 'generate', 'ci', ...flags, '-o=jsonpath={.descriptorFile}');
-    expect(await review('member', '-f', out.trim())).toContain(`${WARNING}: if alpha/ci proposes`);
+    expect(await review('member', '-f', out.trim())).toContain(`${WARNING}: if ci proposes`);
     expect((await world.run('policies')).err).not.toContain(PHRASE);
     setRoles('eve', ['proposer']);
     expect((await world.run('policies')).err).toContain(WARNING);
@@ -166,6 +166,6 @@ describe('a review', () => {
     const { audited, decide, review } = company(['proposer']);
     decide(team(audited.chain, 'shop', 'alpha/bob'));
     decide(requiring(audited.chain, { approvers: [{ teams: ['shop'] }] }));
-    expect(await review('team', 'shop', '--add', 'alpha/ann')).toMatch(/pipeline can meet.*is enough \(alpha\/ann\)/);
+    expect(await review('team', 'shop', '--add', 'alpha/ann')).toMatch(/pipeline can meet.*is enough \(ann\)/);
   });
 });

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { hasReplicas, organisationsOf } from '../../../../../src/governance/replicas.ts';
+import { when } from '../../../../../src/review/configuration/change-review.ts';
 import type { Report } from '../collect.ts';
 import { hasContent } from '../diffs.ts';
 import { numberText } from '../progress.ts';
@@ -8,6 +9,7 @@ import { flagsOf } from '../scope.ts';
 import { Chart } from './chart.ts';
 import { Groups, groupsOf } from './groups.ts';
 import { dataLine, headerRow } from './markup.ts';
+import { hasOwnerSection, ownerSection } from './owners.ts';
 import { policySection } from './policies.ts';
 import { SCRIPT } from './script.ts';
 import {
@@ -49,6 +51,7 @@ export function* pagePieces(report: Report): Generator<Piece> {
   yield linesOf([
     unresolvedSection(summary, groups),
     policySection(report),
+    ...when(hasOwnerSection(summary), ownerSection(summary)),
     figureSection(summary, groups, chart.figure()),
     exceptionSection(summary, groups),
     objectionSection(summary, groups),
@@ -71,7 +74,7 @@ function header({ summary }: Report, period: string): Content {
     <p class="period">${period}</p>
     <p>${where} of cluster${clusters.length === 1 ? '' : 's'} ${clusters.join(', ')}, from the log "${chain}". It shows what was known on ${shortTime(asOf)}. All times are UTC.</p>
     ${headlineSection(summary)}
-    <nav><a href="#policies">Policies</a> <a href="#figures">Figures</a> <a href="#exceptions">Exceptions</a> <a href="#objections">Rejections</a> <a href="#changes">Full list</a> <a href="#terms">Terms</a> <a href="#verify">How to verify this page</a></nav></header>`;
+    <nav><a href="#policies">Policies</a>${hasOwnerSection(summary) && markup` <a href="#owners">Owners</a>`} <a href="#figures">Figures</a> <a href="#exceptions">Exceptions</a> <a href="#objections">Rejections</a> <a href="#changes">Full list</a> <a href="#terms">Terms</a> <a href="#verify">How to verify this page</a></nav></header>`;
 }
 
 const HEADERS = ['Time', 'What', 'Why it got in', 'Author', 'Approved by', 'Reason or ticket', 'Policy', 'Applied by', 'Took effect']; // prettier-ignore

@@ -92,6 +92,7 @@ function demandsOf({ require, binding }: PolicySpec, voters: readonly string[]):
         ? `Approval by ${amount(approvals, 'organisation')}. ${AUTHOR_RULES[excludeAuthor]}`
         : `Approval by ${voters[0]}. ${excludeAuthor === 'person' || (excludeAuthor === 'org' && require.approvers) ? 'The author counts only if there are too few others.' : 'The author counts, too.'}`,
     ),
+    ...when(require.committee === true, 'Only members of the committee vote.'),
     ...when(
       requiredOrgs.length > 0 && (voters.length > 1 || approvals === 0),
       `Must agree: ${(voters.length === 1 ? voters : requiredOrgs).join(', ')}.`,

@@ -91,7 +91,7 @@ function completenessOf({ provenComplete, problems, openZones, gates }: Summary)
 }
 
 export function exceptionSection({ openZones, occurrences }: Summary, groups: Groups): Content {
-  const unnamed = ['incomplete', 'no-quorum', 'other-company', ...when(openZones.length === 0, 'gap')];
+  const unnamed = ['incomplete', 'no-quorum', 'other-company', 'step-in', ...when(openZones.length === 0, 'gap')];
   const sizeOf = (exception: Exception): string =>
     occurrences.flatMap((one) => when(one.category === exception, occurrenceText(one.kind, one.count))).join(', ');
   const areHandled = occurrences.every((one) => one.category !== 'finding' || one.harmless === one.count);

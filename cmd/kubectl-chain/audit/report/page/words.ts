@@ -32,6 +32,10 @@ export const EXPLAINED: Readonly<Record<Exception, Explained>> = {
     'Access for an incident',
     'A vote allowed one person to enter, restart or scale applications for a limited time. The voters approved the access, not each use of it.',
   ],
+  'step-in': [
+    'Step-in of the committee',
+    'The committee voted to act for a team for a limited time, so its members could approve in place of that team. A change still needed the usual number of votes.',
+  ],
   'other-company': [
     'Rollback by another company',
     'A single user undid all or part of a release without a new vote, and is not known to belong to the company that proposed it. The approvers agreed to the content, not to this step.',

@@ -4,6 +4,7 @@ import { usageError } from '../../../../../src/errors/usage-error.ts';
 
 export interface AudienceFlags {
   readonly onlyNamespaces?: string;
+  readonly onlyTeams?: string;
   readonly onlyEvents?: string;
   readonly chatName?: readonly string[];
 }
@@ -11,6 +12,7 @@ export interface AudienceFlags {
 /** What is absent stays as it is. An empty list removes a filter, and an empty chat name removes that name. */
 export interface AudienceEdit {
   readonly namespaces?: readonly string[];
+  readonly teams?: readonly string[];
   readonly events?: readonly string[];
   readonly chatNames: Readonly<Record<string, string>>;
 }
@@ -18,8 +20,9 @@ export interface AudienceEdit {
 const listIn = (text: string): readonly string[] => [...new Set(text.split(/[\s,]+/).filter(Boolean))];
 
 /** Undefined without any of the flags. Throws CLI_USAGE. */
-export function audienceEdit({ onlyNamespaces, onlyEvents, chatName = [] }: AudienceFlags): AudienceEdit | undefined {
-  if (onlyNamespaces === undefined && onlyEvents === undefined && chatName.length === 0) return undefined;
+export function audienceEdit(flags: AudienceFlags): AudienceEdit | undefined {
+  const { onlyNamespaces, onlyTeams, onlyEvents, chatName = [] } = flags;
+  if ((onlyNamespaces ?? onlyTeams ?? onlyEvents) === undefined && chatName.length === 0) return undefined;
   const pairs = chatName.map((word) => {
     const [, member, name = ''] = /^([^=]+)=(.*)$/s.exec(word) ?? [];
     if (member === undefined) throw usageError('--chat-name: must be MEMBER=NAME, such as bob=U024BE7LH or bob=@bob');
@@ -27,6 +30,7 @@ export function audienceEdit({ onlyNamespaces, onlyEvents, chatName = [] }: Audi
   });
   return {
     ...(onlyNamespaces !== undefined && { namespaces: listIn(onlyNamespaces) }),
+    ...(onlyTeams !== undefined && { teams: listIn(onlyTeams) }),
     ...(onlyEvents !== undefined && { events: listIn(onlyEvents) }),
     chatNames: Object.fromEntries(pairs),
   };
@@ -35,12 +39,13 @@ export function audienceEdit({ onlyNamespaces, onlyEvents, chatName = [] }: Audi
 /** Throws CLI_USAGE if the node could not use the result. */
 export function withAudience(name: string, receiver: object, edit: AudienceEdit | undefined): object {
   if (edit === undefined) return receiver;
-  const { namespaces: oldNamespaces = [], events: oldEvents = [], chatNames, ...rest } = receiver as Partial<Receiver>;
-  const { namespaces = oldNamespaces, events = oldEvents } = edit;
-  const names = Object.entries({ ...chatNames, ...edit.chatNames }).filter(([, chatName]) => chatName !== '');
+  const old = receiver as Partial<Receiver>;
+  const { namespaces = [], teams = [], events = [], chatNames, ...rest } = { ...old, ...edit };
+  const names = Object.entries({ ...old.chatNames, ...chatNames }).filter(([, chatName]) => chatName !== '');
   const edited = {
     ...rest,
     ...(namespaces.length > 0 && { namespaces }),
+    ...(teams.length > 0 && { teams }),
     ...(events.length > 0 && { events }),
     ...(names.length > 0 && { chatNames: Object.fromEntries(names) }),
   };
@@ -49,6 +54,7 @@ export function withAudience(name: string, receiver: object, edit: AudienceEdit 
   const [field, entry] = issue.path;
   const flags: Readonly<Record<string, readonly [flag: string, value: string | undefined]>> = {
     namespaces: ['--only-namespaces', namespaces[Number(entry)]],
+    teams: ['--only-teams', teams[Number(entry)]],
     events: ['--only-events', events[Number(entry)]],
     chatNames: ['--chat-name', entry?.toString()],
   };

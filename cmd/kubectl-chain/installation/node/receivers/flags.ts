@@ -57,7 +57,7 @@ export function receiverEdits(flags: ReceiverFlags): ReceiverEdits | undefined {
   const edit = audienceEdit(flags);
   if (edit !== undefined && receiver.length === 0)
     throw usageError(
-      '--only-namespaces, --only-events and --chat-name need --receiver NAME, or NAME=FILE for a new one',
+      '--only-namespaces, --only-teams, --only-events and --chat-name need --receiver NAME, or NAME=FILE for a new one',
     );
   // A receiver that exists keeps its URL.
   const withFile = receiver.filter(

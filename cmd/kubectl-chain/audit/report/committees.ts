@@ -1,0 +1,85 @@
+/** Who was in the committee at each time, and when it stepped in for a team. */
+import { timeOf } from '../../../../src/client/time-text.ts';
+import { allOf } from '../../../../src/codec/english.ts';
+import { AUTHOR, idOf, membersNamed, rosterAtApproval } from '../../../../src/governance/teams/roster.ts';
+import type { Proposal, Vote } from '../../../../src/modules/proposals/types.ts';
+import { missingIn, when, type ChangeOf } from '../../../../src/review/configuration/change-review.ts';
+import type { Member, Team } from '../../../../src/types/chain.ts';
+import { timeText, type Row } from './row.ts';
+import { Versions } from './versions.ts';
+
+export class Committees {
+  /** The names of the members, by organisation. One that has named no committee has no entry. */
+  readonly seats = new Versions<readonly string[]>();
+  /** By team: the proposal of the last vote that began, extended or ended a step-in. */
+  readonly #stepIns = new Versions<number>();
+  readonly #teams: Versions<Team>;
+
+  constructor(teams: Versions<Team>) {
+    this.#teams = teams;
+  }
+
+  /** The first committee takes votes away and gives none, because every voter was in it until then. */
+  put({ org, members }: ChangeOf<'committee-put'>, timeMs: number) {
+    const before = this.seats.put(org, timeMs, members);
+    const had = before ?? members;
+    return {
+      weakenings: missingIn(had, members).map((name) => `${org}/${name} joins the committee`),
+      notes: [
+        ...when(before === undefined, `from now on, only ${allOf(members)} of ${org} vote on the configuration`),
+        ...missingIn(members, had).map((name) => `${org}/${name} leaves the committee`),
+      ],
+    };
+  }
+
+  /** On a chain that has a committee, an organisation begins with its first voters as its own. */
+  join(org: string, members: readonly Member[], timeMs: number): void {
+    const voters = members.filter(({ roles }) => roles.includes('member')).map(({ name }) => name);
+    if (this.seats.allAt(timeMs).length > 0) this.seats.put(org, timeMs, voters.sort());
+  }
+
+  /** For a member who is removed, or loses the right to vote. Returns a note if that costs a seat. */
+  leave(org: string, name: string, timeMs: number): readonly string[] {
+    const before = this.seats.at(org, timeMs) ?? [];
+    if (!before.includes(name)) return [];
+    this.seats.put(org, timeMs, missingIn([name], before));
+    return [`${org}/${name} leaves the committee`];
+  }
+
+  stepIn({ team, forMs }: ChangeOf<'step-in'>, timeMs: number, proposal: number): readonly string[] {
+    this.#stepIns.put(team, timeMs, proposal);
+    return when(
+      forMs > 0,
+      `the members of the committee count as members of team ${team} until ${timeText(timeMs + forMs)}`,
+    );
+  }
+
+  /** The row of a step-in, which ends early if a later vote has ended or replaced it. */
+  withRealEnd(row: Row, team: string): Row {
+    const versions = this.#stepIns.of(team);
+    const next = versions[versions.findIndex(({ value }) => value === row.proposal) + 1];
+    if (next === undefined || next.fromMs >= Date.parse(row.until ?? row.time)) return row;
+    return { ...row, until: timeOf(next.fromMs), notes: [...row.notes, `ended or replaced by proposal/${next.value}`] };
+  }
+
+  /** Marks the row if one of these ballots counted for a team only because the committee had stepped in. */
+  marked(row: Row, proposal: Pick<Proposal, 'roster'>, votes: readonly Vote[]): Row {
+    const [timeMs, roster] = [Date.parse(row.time), rosterAtApproval(proposal.roster)];
+    // The author's seat is open to every voter.
+    const approvals = votes.filter(
+      (vote) => vote.choice === 'approve' && !membersNamed(roster, AUTHOR).includes(idOf(vote)),
+    );
+    for (const { name: team, members } of roster) {
+      const isOfTeam = (vote: Vote): boolean =>
+        [vote.atMs, timeMs].some((ms) => this.#teams.at(team, ms)?.members.includes(idOf(vote)));
+      const helpers = approvals.filter((vote) => members.includes(idOf(vote)) && !isOfTeam(vote));
+      const stepIn =
+        this.#stepIns.at(team, Math.max(...helpers.map(({ atMs }) => atMs))) ?? this.#stepIns.at(team, timeMs);
+      if (helpers.length === 0 || stepIn === undefined) continue;
+      const note = `${allOf(helpers.map(idOf))} of the committee approved it in place of team ${team} (proposal/${stepIn})`;
+      const exception = row.exception ?? 'step-in';
+      return { ...row, exception, stepIn, notes: [...row.notes, note] };
+    }
+    return row;
+  }
+}
