@@ -2,6 +2,7 @@ import { Command, Help } from 'commander';
 import { auditCommands } from './audit/history/commands.ts';
 import { changeCommands } from './change/changes/commands.ts';
 import { clusterRecordCommands } from './configuration/cluster-records/commands.ts';
+import { peopleCommands } from './configuration/people/commands.ts';
 import { committeeCommands } from './configuration/committee/commands.ts';
 import { emergencyCommands } from './emergency/commands.ts';
 import { engineCommands } from './optional/engine/commands.ts';
@@ -53,6 +54,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly CommandDefinition[])[]>
     exemptionCommands,
     clusterRecordCommands,
     committeeCommands,
+    peopleCommands,
     parameterCommands,
   ],
   'Installation and Health Commands:': [

@@ -6,7 +6,7 @@ import { isConcerned, isLimited, isWanted } from './filter.ts';
 import type { LocalDetails, Notice, NoticeReader } from './notice.ts';
 import { listsOf, noticeOf } from './notices.ts';
 import { noticeOfRollback } from './other-company.ts';
-import { payloadOf, type Event } from './payload.ts';
+import { payloadOf, withVotedNames, type Event } from './payload.ts';
 import { postTo, reasonOf } from './post.ts';
 import { QuorumNotices, type Quorum } from './quorum.ts';
 import { endOfStepIn, ownersOf, withTeams } from './teams.ts';
@@ -246,9 +246,10 @@ export class Notifier {
 
   /** Returns why the receiver did not accept it, also if the message or the address of the receiver cannot be made. */
   async #post(turn: Turn, event: () => Event, accepted: () => void): Promise<string | undefined> {
-    const { receiver, chain, org, posted } = this.#deps;
+    const { receiver, reader, chain, org, posted } = this.#deps;
     const aborted = abortOf(turn, this.#stopped.signal);
-    const attempt = await postTo(receiver(), () => payloadOf(receiver(), { chain, org, ...event() }), aborted);
+    const payload = () => payloadOf(withVotedNames(receiver(), reader.organisation(org)), { chain, org, ...event() });
+    const attempt = await postTo(receiver(), payload, aborted);
     if (aborted.aborted) return undefined;
     if (attempt.problem === undefined) accepted();
     posted(attempt);

@@ -1,8 +1,9 @@
 import { chat } from '../text/markdown.ts';
 import { textAt } from '../change/json.ts';
-import { mentionInText } from '../config/chat-name.ts';
+import { chatNameProblem, mentionInText } from '../config/chat-name.ts';
 import type { Receiver } from '../config/receiver.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
+import type { Organisation } from '../types/chain.ts';
 import type { Message } from './notice.ts';
 
 export interface Event extends Omit<Message, 'text'> {
@@ -55,6 +56,19 @@ export function payloadOf(
     case 'teams':
       return json(teamsMessage(event, mentions));
   }
+}
+
+/** Adds the chat names that the chain has for the node's own organisation, if they suit the format. The receiver's own names win. */
+export function withVotedNames(
+  { format, chatNames }: Pick<Receiver, 'format' | 'chatNames'>,
+  own: Organisation | undefined,
+): Pick<Receiver, 'format' | 'chatNames'> {
+  const voted = (own?.members ?? []).flatMap(({ name, chat }) =>
+    chat === undefined || name.includes('/') || chatNameProblem(format, chat) !== undefined
+      ? []
+      : [[name, chat] as const],
+  );
+  return { format, chatNames: { ...Object.fromEntries(voted), ...chatNames } };
 }
 
 /** A name without an organisation is that of a member of this node's own. */

@@ -61,7 +61,9 @@ export const rolesSchema = z
 
 export const replicaAddressesSchema = z.array(text(ADDRESS_MAX)).max(REPLICAS_MAX);
 
-export const memberSchema: z.ZodType<Member> = z.strictObject({ name, key: memberPublicKey, roles: rolesSchema });
+const memberFields = { name, key: memberPublicKey, roles: rolesSchema };
+export const memberSchema: z.ZodType<Member> = z.strictObject(memberFields);
+export const votedMemberSchema: z.ZodType<Member> = z.strictObject({ ...memberFields, chat: name.exactOptional() });
 
 export const committeeSchema = z
   .array(name)

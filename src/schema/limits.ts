@@ -97,6 +97,8 @@ export const INCIDENT_MS_MAX = 4 * 3_600_000;
 export const REVIEWS_PER_USE_MAX = 16;
 /** Configuration changes that execute atomically. */
 export const CONFIG_CHANGES_MAX = 512;
+/** The JSON of the changes in one proposal. An envelope holds its payload in base64, beside the reason and the signature. */
+export const CHANGES_BYTES_MAX = (TX_BYTES_MAX * 3) / 4 - 2_000;
 export const CONFIG_CHANGES_BEFORE_12_MAX = 64;
 /** Long enough for a weekend, or to find new people. After that, the committee votes again. */
 export const STEP_IN_MS_MAX = 7 * 86_400_000;

@@ -8,6 +8,8 @@ export interface Member {
   readonly name: string;
   readonly key: PublicKeyHex;
   readonly roles: readonly MemberRole[];
+  /** How notifications mention the member. Only a vote sets it, never a descriptor. From app version 12 on. */
+  readonly chat?: string;
   /** Nothing that the key signs counts, until a vote registers another one. Only in the state, never in a transaction. */
   readonly frozen?: true;
 }

@@ -1,5 +1,5 @@
 /** The README's installation. `init` itself makes it; this file does only what Kubernetes would do for the node's pod. */
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { clientBinding, clientRole } from '../../cmd/kubectl-chain/core/cluster/client-access.ts';
@@ -36,7 +36,11 @@ import { membersOf, type HookState, type NodeState, type PlaygroundState } from 
 export type InitFlags = Pick<
   InitOptions,
   'onCall' | 'mayRepair' | 'mayFreeze' | 'govern' | 'mode' | 'exempt' | 'autoscaler' | 'failClosed' | 'heartbeatFile'
->;
+> & {
+  readonly name?: string;
+  /** Another playground, whose founders found this chain too, with the same keys. */
+  readonly keysOf?: PlaygroundLayout;
+};
 
 /** What `init` needs of a playground. */
 interface Site {
@@ -84,8 +88,13 @@ export async function runInit(site: Site, plan: CompanyPlan): Promise<void> {
   const files = layout.org(COMPANY.name);
   const members = membersOf({ nodes: [plan.node], isCompany: true });
   const passphrase = plan.encryptsKeys ? readFileSync(layout.passphraseFile, 'utf8').trim() : null;
-  for (const { org, person } of members)
-    writeMemberKey(files.memberKey(person), { name: person, org, roles: ['member'] }, passphrase);
+  const { keysOf, ...flags } = plan.flags;
+  for (const { org, person } of members) {
+    const from = keysOf?.org(org);
+    if (from === undefined)
+      writeMemberKey(files.memberKey(person), { name: person, org, roles: ['member'] }, passphrase);
+    else for (const file of ['memberKey', 'memberDescriptor'] as const) cpSync(from[file](person), files[file](person));
+  }
   linkKeys(layout, members);
 
   const options = {
@@ -99,7 +108,7 @@ export async function runInit(site: Site, plan: CompanyPlan): Promise<void> {
     // `init` passes this on to `install`.
     nodeAgent: plan.nodeAgents,
     ...(plan.replicaAddresses.length > 0 && { replicas: String(plan.replicaAddresses.length) }),
-    ...plan.flags,
+    ...flags,
   };
   const log = (text: string): void => appendFileSync(join(layout.dir, 'init.log'), text);
   const terminal = pipedTerminal({ ...env, HOME: layout.dir }, log, log);

@@ -6,7 +6,8 @@ import { encodePrivateKeyPem, generateSeed, keyIdOf, signerFromSeed } from '../.
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { createDurableFile, renameDurably, replaceDurableFile } from '../../../src/files/durable-file.ts';
 import { rotationBytes } from '../../../src/modules/committee/key-rotation.ts';
-import { memberWithAnyKey, memberWithKey, signAndSubmit, type Identity } from '../core/chain/identity.ts';
+import { organisations } from '../../../src/review/chain/state-documents.ts';
+import { memberWithAnyKey, memberWithKey, signAndSubmit, signerName, type Identity } from '../core/chain/identity.ts';
 import { withSession, type Session } from '../core/chain/session.ts';
 import {
   descriptorOfKey,
@@ -43,6 +44,7 @@ interface Successor {
 export async function rotateKey(terminal: Terminal, options: RotateOptions): Promise<void> {
   await withSession(terminal, options, async (session) => {
     const key = await signingKey(terminal, session.home, session.config.defaultKey, options);
+    if (await followOtherChain(session, key, options)) return;
     const { existing, obtain, install } =
       options.ssh === undefined ? await inFile(session, key, options) : await inAgent(session, key, options.ssh);
     const identity = await memberWithKey(session, key, existing);
@@ -51,7 +53,7 @@ export async function rotateKey(terminal: Terminal, options: RotateOptions): Pro
     if (options.dryRun === true) return printOutcome(terminal, options, `key/${owner}`, 'would be replaced (dry run)');
     await confirm(terminal, options, `replace the key of ${owner}`);
     const next = await obtain();
-    const described = { org, member: { ...member, key: next.publicKey } };
+    const described = { org, member: { name: member.name, key: next.publicKey, roles: member.roles } };
     const descriptor = (): Promise<string> =>
       signedWith(
         next,
@@ -65,7 +67,43 @@ export async function rotateKey(terminal: Terminal, options: RotateOptions): Pro
       keyId: keyIdOf(next.publicKey),
       record,
     });
+    const others = session.config.chains.filter(({ genesisHash }) => genesisHash !== session.chain.genesisHash);
+    for (const name of new Set(others.map((other) => other.name)))
+      tell(
+        terminal,
+        `note: if you are also a member of ${name}, run this next: kubectl chain keys rotate --chain ${name}`,
+      );
   });
+}
+
+/** One key may serve several chains. After a rotation on one of them, this gives another the same new key. False if that is not the case. */
+async function followOtherChain(session: Session, key: SigningKey, options: RotateOptions): Promise<boolean> {
+  const { terminal, home } = session;
+  const base = key.file?.replace(/\.(pem|pub)$/, '');
+  const file = [`${key.file}.previous`, `${base}.pem.previous`].find((one) => base !== undefined && existsSync(one));
+  if (file === undefined || existsSync(`${key.file}.next`)) return false;
+  const members = (await organisations(session)).flatMap((org) => org.members);
+  if (members.some((member) => member.key === key.publicKey)) return false;
+  const previous = await signingKey(terminal, home, '', { ...options, key: file });
+  if (!members.some((member) => member.key === previous.publicKey)) return false;
+  const identity = await memberWithKey(session, previous);
+  const owner = signerName(identity);
+  if (options.dryRun === true) {
+    await printOutcome(terminal, options, `key/${owner}`, 'would be replaced (dry run)');
+    return true;
+  }
+  await confirm(
+    terminal,
+    options,
+    `replace the key of ${owner} on ${session.chain.name} with the one in ${key.origin}`,
+  );
+  const record = await register(session, identity, key);
+  await printOutcome(terminal, options, `key/${owner}`, 'rotated', {
+    keyFile: key.file,
+    keyId: keyIdOf(key.publicKey),
+    record,
+  });
+  return true;
 }
 
 /** Returns the index of the record. */

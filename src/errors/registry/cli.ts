@@ -52,6 +52,11 @@ export const cliErrors = {
     (p) => `${p.file}:${p.line}:${p.column}: ${p.problem}`,
     'Correct the file at this line and column. Unknown fields are errors.',
   ),
+  CLI_MISTAKES: entry<{ mistakes: readonly string[] }>(
+    400,
+    (p) => `the file has mistakes:\n${p.mistakes.join('\n')}`,
+    'Nothing was proposed. Correct these lines, and repeat the command. `kubectl chain members export` prints a correct file.',
+  ),
   CLI_TEMPLATE: entry<{ template: string; problem: string }>(
     400,
     (p) => `output template ${p.template}: ${p.problem}`,

@@ -38,7 +38,7 @@ import { noIndexes, type TransactionFormats, type ConfigSchemas } from '../../sc
 import {
   chainSchemas,
   committeeSchema,
-  memberSchema,
+  votedMemberSchema,
   paramsSchema,
   configPolicySchema,
   replicaAddressesSchema,
@@ -168,7 +168,7 @@ export const configChanges = {
   'member-put': z.strictObject({
     type: z.literal('member-put'),
     org: orgId,
-    member: memberSchema,
+    member: votedMemberSchema,
     replaces: hash.nullable(),
   }),
   'member-delete': z.strictObject({ type: z.literal('member-delete'), org: orgId, name, replaces: hash }),

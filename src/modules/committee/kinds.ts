@@ -206,6 +206,7 @@ export const configChanges = {
   },
   'member-put': {
     since: ({ member }) => {
+      if (member.chat !== undefined) return SINCE_VERSION.teams;
       if (isDirectory(member)) return SINCE_VERSION.leavers;
       if (needsSshsig(member.key)) return SINCE_VERSION.sshSignatures;
       return isProposer(member) ? SINCE_VERSION.proposers : 1;

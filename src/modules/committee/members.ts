@@ -8,6 +8,7 @@ import type { ConfigChanges, ConfigChange } from '../../types/config-change.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { canVoteNow, voters } from '../../governance/electors.ts';
 import { isLeaver } from '../../governance/members/leavers.ts';
+import { withKeptKey } from '../../governance/members/kept-key.ts';
 import { orgKey } from '../../execution/state-keys.ts';
 import type { OrgId } from '../../types/brand.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
@@ -23,7 +24,7 @@ export function putMember(x: Execution, change: MemberPut): void {
   if (before === undefined) checkNamesUnused(x, 'member-put', [`${org}/${proposed.name}`]);
   // A vote that names a key which was frozen already is a mistaken attempt to thaw it.
   const keepsKey = before !== undefined && voted?.frozen !== true && isAboutRoles(x, before, change);
-  const member: Member = keepsKey ? { ...before, roles: proposed.roles } : proposed;
+  const member: Member = keepsKey ? withKeptKey(before, proposed) : proposed;
   const remedy = isLeaver(owner, member.name) ? 'thaw it first, with propose member --thaw' : 'propose a new one';
   if (before !== undefined && !keepsKey && isCompromised(x.docs, org, before, member.key))
     throw invalidConfig('member-put', `the key of ${org}/${member.name} is frozen: ${remedy}`);

@@ -6,6 +6,7 @@ import { hasUnseen } from '../../codec/visible-text.ts';
 import { command, say, type Text } from '../../text/sentence.ts';
 import type { ObjectsReview } from '../objects/objects-review.ts';
 import type { Remark } from '../remark.ts';
+import type { PeopleMoves } from './committee/people-effects.ts';
 import type { Row } from '../diff/row.ts';
 import type { Proposal } from '../../modules/proposals/types.ts';
 import { shellWord } from '../../errors/shell-word.ts';
@@ -34,6 +35,8 @@ export interface ChangeReview {
   readonly exemptAccounts?: readonly string[];
   /** Of a change of exemptions: who can act as its users. */
   readonly standIns?: readonly string[];
+  /** Of a summary, which stands for many changes of members, users and teams. */
+  readonly people?: PeopleMoves;
   /** The records that it is about. */
   readonly records: readonly RecordReview[];
   /** Of a ratification: each object before and after. People then see `weakenings`, `diff` and `records` only with --full. */

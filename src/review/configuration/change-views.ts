@@ -7,9 +7,17 @@ import { reviewUserBinding, reviewCluster } from './clusters/review-cluster.ts';
 import { reviewMember, reviewVotesRequired } from './committee/review-member.ts';
 import { separatingChange, separationRemarks } from './deployers/review-companies.ts';
 import { reviewCommittee } from './committee/review-committee.ts';
+import { reviewPeople } from './committee/review-people.ts';
 import { reviewReplicas } from './committee/review-replicas.ts';
 import { reviewJoin, reviewRemoval, reviewReplacement } from './committee/review-validator.ts';
-import { withRemarks, yamlDiff, type ChangeOf, type ChangeReview, type PartialReview } from './change-review.ts';
+import {
+  missingIn,
+  withRemarks,
+  yamlDiff,
+  type ChangeOf,
+  type ChangeReview,
+  type PartialReview,
+} from './change-review.ts';
 import { ReviewContext } from './review-context.ts';
 import { reviewBrake, reviewTickets } from './emergencies/review-emergency.ts';
 import { reviewEngine } from './others/review-engine.ts';
@@ -81,7 +89,7 @@ const CHANGE_VIEWS: { readonly [T in ConfigChange['type']]: ChangeView<ChangeOf<
   'tickets-put': (_context, change) => reviewTickets(change),
 };
 
-/** One review for each change. Without a proposal, they are about to be proposed. */
+/** One review for each change, or a summary in place of many that are about people. Without a proposal, they are about to be proposed. */
 export async function reviewConfig(
   sources: Sources,
   changes: readonly ConfigChange[],
@@ -98,7 +106,9 @@ export async function reviewConfig(
   const company = naming.namesOrgs
     ? []
     : orgs.map(({ name, members }) => ({ name, members: [...members, ...joining] }));
-  for (const change of changes) {
+  const summary = readable.length === changes.length ? await reviewPeople(context, changes) : undefined;
+  if (summary !== undefined) reviews.push(withPlainNames(summary.review, company));
+  for (const change of missingIn(summary?.covered ?? [], changes)) {
     const view = CHANGE_VIEWS[change.type] as ChangeView<ConfigChange>;
     const described = readable.includes(change) ? await view(context, change, changes) : undefined;
     const remarks = change === separating ? await separationRemarks(sources) : {};

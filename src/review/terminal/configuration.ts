@@ -100,10 +100,11 @@ function joinAlike(reviews: readonly ChangeReview[]): readonly ChangeReview[] {
 }
 
 function weakeningLines(review: ChangeReview): readonly string[] {
-  const { title, weakenings, exemptionsOf } = review;
+  const { title, weakenings, exemptionsOf, people } = review;
   if (weakenings.length === 0) return [];
   const line = inline(say`! ${title}: ${weakenings.join('; ')}`);
-  if (line.length <= (exemptionsOf === undefined ? JOINED_WEAKENINGS_MAX : COLUMNS)) return [line];
+  if (people === undefined && line.length <= (exemptionsOf === undefined ? JOINED_WEAKENINGS_MAX : COLUMNS))
+    return [line];
   const heading = fitted(review, '! ', say`${title}:`, '!     ');
   return [...heading, ...weakenings.flatMap((one) => fitted(review, '!   ', one, '!     '))];
 }
@@ -116,9 +117,14 @@ function documentLines(review: ChangeReview, isFull: boolean): readonly string[]
   return briefDiff.flatMap((line) => fitted(review, '', line, line.charAt(0).padEnd(8)));
 }
 
-/** Only an exemption is wrapped, because an operator's lists dozens of kinds. Further rows are indented, so that they cannot pass for an entry. */
-const fitted = ({ exemptionsOf }: ChangeReview, start: string, text: Text, nextStart: string): readonly string[] =>
-  exemptionsOf === undefined ? [start + inline(text)] : rows(start, text, nextStart);
+/** Only an exemption and a summary of people are wrapped, because they list dozens of names. Further rows are indented, so that they cannot pass for an entry. */
+const fitted = (
+  { exemptionsOf, people }: ChangeReview,
+  start: string,
+  text: Text,
+  nextStart: string,
+): readonly string[] =>
+  (exemptionsOf ?? people) === undefined ? [start + inline(text)] : rows(start, text, nextStart);
 
 const ratifiedLines = (objects: RatifiedObjects): readonly string[] => [
   ratifiedCounts(objects),

@@ -140,6 +140,7 @@ const pluginFolders = [
   'change/votes',
   'change/changes',
   'configuration/committee',
+  'configuration/people',
   'optional/releases',
   'optional/tasks',
   'optional/metering',

@@ -1,3 +1,4 @@
+import type { Command } from 'commander';
 import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
 import {
   collect,
@@ -7,6 +8,14 @@ import {
   reviewFlags,
   signingFlags,
 } from '../../core/terminal/flags.ts';
+
+export const applyFlags = (command: Command): Command =>
+  command
+    .option(
+      '--apply',
+      "also add your vote, wait for the others, and update who may reach the node's pod; rerun the command to continue",
+    )
+    .option('--timeout <duration>', 'with --apply: how long to wait for the votes (default: no limit)');
 
 export const committeeCommands: readonly CommandDefinition[] = [
   {
@@ -77,7 +86,7 @@ export const committeeCommands: readonly CommandDefinition[] = [
       ["Propose that your organisation's approval needs the votes of two members", 'propose member --votes-required 2'],
     ],
     flags: (command) =>
-      fileFlags(proposalFlags(command))
+      applyFlags(fileFlags(proposalFlags(command)))
         .option(
           '--role <role>',
           'give the member this role instead of the roles in the descriptor; repeat for several',
@@ -96,11 +105,6 @@ export const committeeCommands: readonly CommandDefinition[] = [
           '--off-call <[org/]name>',
           'take this member off call: remove their role emergency, which also stops their break-glass',
         )
-        .option(
-          '--apply',
-          "also add your vote, wait for the others, and update who may reach the node's pod; rerun the command to continue",
-        )
-        .option('--timeout <duration>', 'with --apply: how long to wait for the votes (default: no limit)')
         .option(
           '--votes-required <[org=]n>',
           'how many members must vote for an organisation to approve (default: your own organisation); repeat for several',

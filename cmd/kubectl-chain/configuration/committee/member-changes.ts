@@ -45,8 +45,9 @@ export async function memberChanges(
   const { added, removed, kubeUser } = request;
   const thresholds = thresholdChanges(orgs, [...added, ...request.thresholds]);
   const puts = added.flatMap((one) => {
-    const { org, member } = one;
+    const { org } = one;
     const before = memberNamed(orgs, personIn(one));
+    const member = { ...one.member, ...(before?.chat !== undefined && { chat: before.chat }) };
     return putIfChanged(before, member, (replaces) => ({ type: 'member-put', org, member, replaces }));
   });
   const deletions = removed.flatMap((person): ConfigChange[] => {

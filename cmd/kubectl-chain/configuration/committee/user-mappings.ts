@@ -19,13 +19,26 @@ export async function userMappings({ reader }: Pick<Session, 'reader'>): Promise
 const mappingsOf = (all: readonly UserBinding[], people: readonly Person[]): readonly UserBinding[] =>
   all.filter((binding) => people.some((person) => isSamePerson(binding, person)));
 
+/** Undefined if this can be the Kubernetes user of a member. */
+export function userProblem(user: string, member: string): string | undefined {
+  // `init` takes MEMBER=USER.
+  const isName = /^\P{Cc}+$/u.test(user) && user === user.trim() && !user.startsWith(`${member}=`);
+  if (!isName || user.length > USER_MAX) return 'must be the user name that `kubectl auth whoami` shows';
+  return user === 'system:anonymous' ? 'Kubernetes gives this name to anybody who has no credentials' : undefined;
+}
+
+export const unmapping = (binding: UserBinding): ConfigChange => ({
+  type: 'binding-delete',
+  cluster: binding.cluster,
+  user: binding.user,
+  replaces: versionOf(binding),
+});
+
 /** In the cluster of the session. Throws CLI_USAGE. */
 export async function mapUser(session: Session, person: Person, user: string): Promise<readonly ConfigChange[]> {
   const refuse = (reason: string): ChainError => usageError(`--kube-user ${user}: ${reason}`);
-  // `init` takes MEMBER=USER.
-  const isName = /^\P{Cc}+$/u.test(user) && user === user.trim() && !user.startsWith(`${person.member}=`);
-  if (!isName || user.length > USER_MAX) throw refuse('must be the user name that `kubectl auth whoami` shows');
-  if (user === 'system:anonymous') throw refuse('Kubernetes gives this name to anybody who has no credentials');
+  const problem = userProblem(user, person.member);
+  if (problem !== undefined) throw refuse(problem);
   refuseWildcard(user);
   const cluster = await clusterNameOf(session);
   const before = (await userMappings(session)).find((one) => one.cluster === cluster && one.user === user);
@@ -39,10 +52,5 @@ export async function mapUser(session: Session, person: Person, user: string): P
 
 export async function unmapUsers(session: Session, people: readonly Person[]): Promise<readonly ConfigChange[]> {
   if (people.length === 0) return [];
-  return mappingsOf(await userMappings(session), people).map((binding) => ({
-    type: 'binding-delete',
-    cluster: binding.cluster,
-    user: binding.user,
-    replaces: versionOf(binding),
-  }));
+  return mappingsOf(await userMappings(session), people).map(unmapping);
 }

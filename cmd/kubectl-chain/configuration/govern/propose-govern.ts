@@ -9,7 +9,7 @@ import type { Policy, PolicySpec } from '../../../../src/governance/policy.ts';
 import { recoveryNamespaces } from '../../../../src/governance/zone.ts';
 import { policyDigest } from '../../../../src/ledger/version-hash.ts';
 import { STORE_KEY } from '../../../../src/modules/store/state-keys.ts';
-import { TX_BYTES_MAX } from '../../../../src/schema/limits.ts';
+import { CHANGES_BYTES_MAX } from '../../../../src/schema/limits.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { organisations } from '../../../../src/review/chain/state-documents.ts';
@@ -129,9 +129,6 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
     return withinLimit(terminal, needed, tidied.flatMap(putOf));
   });
 }
-
-/** An envelope holds its payload in base64, beside the reason and the signature. */
-const CHANGES_BYTES_MAX = (TX_BYTES_MAX * 3) / 4 - 2_000;
 
 const bytesOf = (changes: readonly ConfigChange[]): number => Buffer.byteLength(JSON.stringify(changes));
 

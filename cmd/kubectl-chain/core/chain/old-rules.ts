@@ -15,6 +15,7 @@ export const BEFORE_UPGRADE: ReadonlySet<string> = new Set([
   ...['status', 'version', 'whoami', 'proposals', 'wait', 'releases', 'tasks'],
   ...['audit', 'show', 'blocks', 'report', 'feed', 'export', 'verify'],
   ...['policies', 'clusters', 'bindings', 'members', 'validators', 'params', 'engine', 'tariff', 'usage', 'statement'],
+  'members export',
   // The votes call `refuseOldRules` for each proposal.
   ...['propose upgrade', 'vote', 'approve', 'reject'],
   // A member who has reached the limit of open proposals must withdraw one before proposing the upgrade.

@@ -313,7 +313,11 @@ function firstEntryOf({ chains }: HomeConfig, chain: PinnedChain): PinnedChain {
 }
 
 /** Nodes that are Services run in the cluster of the chain's own kube context, whatever the current context is. */
-function optionsForNodes({ kubeContexts }: PinnedChain, { name }: KubeContext, options: GlobalOptions): KubectlOptions {
+export function optionsForNodes(
+  { kubeContexts }: PinnedChain,
+  { name }: KubeContext,
+  options: GlobalOptions,
+): KubectlOptions {
   const [first] = kubeContexts;
   return first === undefined || kubeContexts.includes(name) ? options : { ...options, context: first };
 }

@@ -166,7 +166,8 @@ async function trust(
 ): Promise<void> {
   const home = homeFolder(terminal.env);
   const name = options.chain ?? genesis.chainName;
-  const isTrusted = readHomeConfig(home).chains.some((chain) => chain.name === name && chain.genesisHash === hash);
+  const { chains } = readHomeConfig(home);
+  const isTrusted = chains.some((chain) => chain.name === name && chain.genesisHash === hash);
   if (isTrusted && options.context === undefined) return;
   const [genesisFile, caBundle] = [`${hash}.json`, `${hash}.ca.pem`].map((file) =>
     joinPath(foundingFolder(home), file),
@@ -175,7 +176,9 @@ async function trust(
   writePrivately(caBundle, nodes.map(({ apiCa }) => `${apiCa.trimEnd()}\n`).join(''));
   // Pods are reached through the API server of their cluster, whatever the current context is later.
   const { name: context } = kubeContext(terminal.env, options);
-  const contexts = context !== '' && nodes.some(isInsideCluster) ? { kubeContext: [context] } : {};
+  // Beside another chain, the context also says which one a command means.
+  const isSecond = options.context !== undefined && chains.some(({ genesisHash }) => genesisHash !== hash);
+  const contexts = context !== '' && (isSecond || nodes.some(isInsideCluster)) ? { kubeContext: [context] } : {};
   await addTrust(withoutOutput(terminal), name, { genesis: genesisFile, ...(!isTrusted && { caBundle }), ...contexts });
   if ('kubeContext' in contexts) tell(terminal, `note: using kube context ${context}`);
 }

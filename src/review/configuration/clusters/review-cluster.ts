@@ -171,7 +171,7 @@ export async function reviewUserBinding(
   const after = change.type === 'binding-put' ? change.binding : undefined;
   const { cluster, user } = change.type === 'binding-put' ? change.binding : change;
   const ofPerson = (text: string | undefined): string[] => (after?.member && text !== undefined ? [text] : []);
-  const ofDeployer = after && context.isPending ? await mappingWeakenings(context.sources, after) : [];
+  const ofDeployer = after && context.isPending ? await mappingWeakenings(context.sources, [after]) : [];
   return compare<UserBinding>(context, change, {
     inForce: await context.document(userBindingKey(nativeBackend.sha256, cluster, user)),
     after,

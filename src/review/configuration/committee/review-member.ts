@@ -6,6 +6,7 @@ import { keyIdOf } from '../../../crypto/index.ts';
 import { orgKey } from '../../../execution/state-keys.ts';
 import type { Person } from '../../../governance/author.ts';
 import { isLeaver } from '../../../governance/members/leavers.ts';
+import { withKeptKey } from '../../../governance/members/kept-key.ts';
 import { frozenBy } from '../../../governance/members/recusal.ts';
 import { formerKeysKey } from '../../../modules/committee/state-keys.ts';
 import type { Proposal } from '../../../modules/proposals/types.ts';
@@ -49,11 +50,12 @@ export async function reviewMember(
   const voted = inForce && context.isPending ? await followedVersion(context, change, inForce) : undefined;
   // A vote on roles leaves the key as the member has replaced or frozen it since.
   const isAboutRoles = inForce !== undefined && proposed !== undefined && voted?.key === proposed.key;
-  const after = isAboutRoles ? { ...inForce, roles: proposed.roles } : proposed;
+  const after = isAboutRoles ? withKeptKey(inForce, proposed) : proposed;
   const staff = context.isPending ? await readStaff(context.sources) : { orgs: [], teams: [], policies: [] };
   const orgs = orgsAfter(staff.orgs, change.type === 'member-put' && after ? { ...change, member: after } : change);
   const isAbout = after?.key !== inForce?.key || missingIn(after?.roles ?? [], inForce?.roles ?? []).length > 0;
   const warnings = [
+    ...(context.isPending ? await returnWarnings(context, [change]) : []),
     ...missingIn(staffingWarnings(staff), staffingWarnings({ ...staff, orgs })),
     ...pipelineWarnings({ ...staff, orgs }, staff),
     ...(isAbout ? freezeWarnings(staff.orgs, { org, member: name }, context.proposal) : []),
@@ -187,4 +189,22 @@ async function* earlierVersions(context: ReviewContext, org: string, name: strin
     if (earlier.type === 'member-put' && earlier.org === org) yield* versions([earlier.member]);
     if (earlier.type === 'validator-join') yield* versions(descriptorIn(earlier.descriptor)?.members);
   }
+}
+
+/** A file of people that is out of date brings back those who have left. */
+export async function returnWarnings(
+  context: ReviewContext,
+  changes: readonly ConfigChange[],
+): Promise<readonly string[]> {
+  const joining = new Set(
+    changes.flatMap((one) =>
+      one.type === 'member-put' && one.replaces === null ? `${one.org}/${one.member.name}` : [],
+    ),
+  );
+  if (joining.size === 0) return [];
+  const warnings: string[] = [];
+  for await (const [earlier, id] of context.earlierChanges())
+    if (earlier.type === 'member-delete' && joining.delete(`${earlier.org}/${earlier.name}`))
+      warnings.push(`${earlier.org}/${earlier.name} was a member before, and would return (see proposal/${id})`);
+  return warnings;
 }

@@ -36,10 +36,15 @@ async function admittedOrganisations(sources: Sources): Promise<readonly Organis
 /** A deployer may roll back the releases of the company to which its user is mapped. */
 export async function mappingWeakenings(
   sources: Sources,
-  { cluster, user, org }: UserBinding,
+  mappings: readonly UserBinding[],
 ): Promise<readonly string[]> {
   if (!areSeveral(await admittedOrganisations(sources))) return [];
-  const naming = (await namedDeployers(sources)).filter(
+  const deployers = await namedDeployers(sources);
+  return mappings.flatMap((mapping) => undoersBy(mapping, deployers));
+}
+
+function undoersBy({ cluster, user, org }: UserBinding, deployers: readonly NamedDeployer[]): readonly string[] {
+  const naming = deployers.filter(
     (one) =>
       one.user === user &&
       !one.entry.anyCompany &&

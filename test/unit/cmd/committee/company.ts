@@ -26,15 +26,20 @@ export function company({ isUpgraded = false, ...options }: ChainOptions & { rea
   const run = (...words: string[]) => world.run(...words, '--key', keyFile(world, 'ann of alpha'));
   const propose = (...words: string[]) => run('propose', ...words, '--yes');
 
-  /** Lets ann and bob of every organisation approve what ann proposes. Returns the review. */
-  async function decide(...words: string[]): Promise<string> {
-    const { out, err } = await propose(...words);
-    const id = Number(/proposal\/(\d+) proposed/.exec(out)?.[1]);
-    expect(id, err).toBeGreaterThan(0);
+  /** Ann and bob of every organisation approve. */
+  function approve(id: number): void {
     for (const { name } of orgs)
       for (const member of ['ann', 'bob']) if (chain.state(id) === 'OPEN') chain.vote(name, id, { member });
     chain.advance(1_000).block();
     expect(chain.state(id)).toBe('EXECUTED');
+  }
+
+  /** Ann proposes, and the others approve. Returns the review. */
+  async function decide(...words: string[]): Promise<string> {
+    const { out, err } = await propose(...words);
+    const id = Number(/proposal\/(\d+) proposed/.exec(out)?.[1]);
+    expect(id, err).toBeGreaterThan(0);
+    approve(id);
     return err;
   }
 
@@ -45,5 +50,5 @@ export function company({ isUpgraded = false, ...options }: ChainOptions & { rea
     return (await world.run('keys', 'generate', name, ...words)).out.trim();
   }
 
-  return { chain, world, run, propose, decide, descriptor };
+  return { chain, world, run, propose, approve, decide, descriptor };
 }
