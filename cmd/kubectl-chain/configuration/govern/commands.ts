@@ -86,8 +86,8 @@ export const governCommands: readonly CommandDefinition[] = [
     usage: 'propose step-in <team>',
     description: 'propose that the committee acts for a team that cannot, for a limited time',
     examples: [
-      ['Act for a team for four hours', "propose step-in pay --for 4h --reason 'nobody of pay can be reached'"],
-      ['Stop earlier', "propose step-in pay --end --reason 'joy is back'"],
+      ['Act for a team for four hours', 'propose step-in pay --for 4h --reason INC-42'],
+      ['Stop earlier', 'propose step-in pay --end --reason INC-42'],
     ],
     flags: (command) =>
       proposalFlags(command)

@@ -215,6 +215,9 @@ const SAMPLES: Samples = {
   'committee-put': () => ({ org: beta, members: ['ann'], replaces: null }),
   'step-in': ({ chain }) => {
     votedTeam(chain);
+    const require = { approvers: [{ teams: ['database'] }] };
+    const named = { clusters: ['*'], match: [{ namespaces: ['data'] }], require };
+    voteOn(chain, [{ type: 'policy-put', name: 'data', spec: named, replaces: null }]);
     return { team: 'database', forMs: 3_600_000 };
   },
   'params-put': ({ chain }) => {
