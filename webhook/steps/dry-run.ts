@@ -1,4 +1,3 @@
-import { holderName } from '../../src/modules/emergency/holders.ts';
 import { counted } from '../../src/codec/english.ts';
 import type { AttestedChange } from '../../src/change/index.ts';
 import { changeTitle } from '../../src/codec/change-title.ts';
@@ -72,7 +71,7 @@ function answerOf(evaluation: Evaluation, change: AttestedChange, ledger: Admiss
       return {
         outcome: 'dry-run',
         warnings: [
-          `kubectl-chain: ${changeTitle(attributes)} is allowed without votes by the break-glass of ${holderName(evaluation)}`,
+          `kubectl-chain: ${changeTitle(attributes)} is allowed without votes by the break-glass of ${evaluation.team === undefined ? evaluation.org : `team ${evaluation.team}`}`,
           ...warned,
         ],
       };

@@ -12,7 +12,7 @@ import { timeOf } from '../../../src/client/time-text.ts';
 import { shellWord } from '../../../src/errors/shell-word.ts';
 import { KEY } from '../../../src/execution/state-keys.ts';
 import { holderName, openIn, teamField } from '../../../src/modules/emergency/holders.ts';
-import { UNRATIFIED_MAX } from '../../../src/modules/emergency/incident.ts';
+import { closeCommand, UNRATIFIED_MAX } from '../../../src/modules/emergency/incident.ts';
 import {
   BRAKES_KEY,
   breakGlassKey,
@@ -35,6 +35,8 @@ export interface EmergenciesJson {
   readonly brakes: readonly {
     readonly org: string;
     readonly member: string;
+    /** Present if it holds only in this team's namespaces. */
+    readonly team?: string;
     readonly clusters: readonly string[];
     readonly scope: string;
     readonly match: readonly Scope[];
@@ -126,8 +128,17 @@ export async function emergencies(reader: ChainReader, values: State, nowMs: num
   return {
     brakes: (documentOf(values, BRAKES_KEY) ?? [])
       .filter(({ untilMs }) => nowMs < untilMs)
-      .map(({ org, member, clusters, match, reason, untilMs }) => {
-        return { org, member, clusters, scope: scopeText(match), match, reason, until: timeOf(untilMs) };
+      .map(({ org, member, team, clusters, match, reason, untilMs }) => {
+        return {
+          org,
+          member,
+          ...teamField(team),
+          clusters,
+          scope: scopeText(match),
+          match,
+          reason,
+          until: timeOf(untilMs),
+        };
       }),
     plannedBrakes: (documentOf(state.values, PLANNED_BRAKES_KEY) ?? [])
       .filter(({ untilMs }) => nowMs < untilMs)
@@ -245,6 +256,7 @@ export function emergencyLines(
   viewer: EndingFacts,
 ): readonly Sentence[] {
   const n = namingOf(viewer.orgs.length, clusters.length);
+  const hasSeveral = (org: string): boolean => breakGlass.filter((one) => one.org === org).length > 1;
   return [
     ...brakes.map((brake) => {
       const { org, member } = brake;
@@ -252,7 +264,7 @@ export function emergencyLines(
       const release = offer(viewer, proposersIn(viewer.orgs), `kubectl chain propose brake --release ${whose}`);
       return say`BRAKE: ${brakeSentence(brake, n)}; to release it: ${release}`;
     }),
-    ...breakGlass.map((one) => breakGlassLine(one, viewer, n)),
+    ...breakGlass.map((one) => breakGlassLine(one, viewer, n, hasSeveral(one.org))),
     ...access.map(
       (one) =>
         say`ACCESS: ${accessSentence(one, n)} (uses so far: ${one.uses}); to end it: ${closingAccess(viewer, one.proposal)}`,
@@ -260,14 +272,20 @@ export function emergencyLines(
   ];
 }
 
-function breakGlassLine(open: EmergenciesJson['breakGlass'][number], viewer: EndingFacts, n: Naming): Sentence {
+function breakGlassLine(
+  open: EmergenciesJson['breakGlass'][number],
+  viewer: EndingFacts,
+  n: Naming,
+  isOneOfSeveral: boolean,
+): Sentence {
   const { org, member, incident, until } = open;
+  const close = closing(viewer, open, closeCommand(open, isOneOfSeveral));
   if (isOffCall(viewer, open))
-    return say`BREAK-GLASS of ${org}/${member} admits no more changes, because ${member} is no longer on call: ${incident}. The vote on the changes made so far begins at ${moment(until)}; to begin it now: ${closing(viewer, open)}`;
+    return say`BREAK-GLASS of ${org}/${member} admits no more changes, because ${member} is no longer on call: ${incident}. The vote on the changes made so far begins at ${moment(until)}; to begin it now: ${close}`;
   const what = say`BREAK-GLASS: ${breakGlassSentence(open, n)}`;
   return isOfAnotherOrg(viewer, open)
     ? say`${what}. ${stoppingByVote(viewer, open)}`
-    : say`${what}; to end it: ${closing(viewer, open)}`;
+    : say`${what}; to end it: ${close}`;
 }
 
 /** Each ratification, and the teams or organisations that have too many to open break-glass again. */

@@ -6,7 +6,6 @@ import { configurationApprovals } from '../../../src/governance/requirement.ts';
 import { ACCESSES_KEY, accessKey } from '../../../src/modules/access/state-keys.ts';
 import type { Access } from '../../../src/modules/access/types.ts';
 import { actingTeams } from '../../../src/modules/committee/teams.ts';
-import { closeCommand } from '../../../src/modules/emergency/incident.ts';
 import { mayClose } from '../../../src/modules/emergency/reach.ts';
 import type { OpenBreakGlass } from '../../../src/modules/emergency/types.ts';
 import type { ConfigPolicy, Team } from '../../../src/types/chain.ts';
@@ -46,11 +45,11 @@ export const isOffCall = (viewer: Viewer, holder: Holder): boolean =>
 export const isOfAnotherOrg = ({ me }: Viewer, { org }: Holder): boolean => me !== undefined && me.org !== org;
 
 /** Only the organisation that has opened a break-glass can close it. That of a team is not for other teams to close. */
-export function closing(facts: EndingFacts, open: Holder & Pick<OpenBreakGlass, 'id' | 'team'>): Sentence {
+export function closing(facts: EndingFacts, open: Holder & Pick<OpenBreakGlass, 'team'>, line: string): Sentence {
   const own = facts.orgs.filter(({ name }) => name === open.org);
   const signers = signersWith(own, 'emergency', 'member', 'operator');
   const closers = signers.filter((one) => mayClose(facts.orgs, facts.teams ?? [], one, open));
-  return offer(facts, closers, closeCommand(open));
+  return offer(facts, closers, line);
 }
 
 /** The only way for the other organisations: a brake does not stop break-glass, they cannot freeze the key, and its ratification has not begun. */

@@ -52,8 +52,8 @@ const actorText = (act: ActOfTeam, n: Naming): Sentence =>
 export const brakedText = ({ match, clusters }: Pick<Braking, 'match' | 'clusters'>, n: Naming): Sentence =>
   say`changes to ${scopeSentence(match)}${clustersText(clusters, n)}`;
 
-export const brakeSentence = (brake: Act & Braking, n: Naming): Sentence =>
-  say`${personText(brake, n)} pulled the brake${forReason(brake.reason)}: approved ${brakedText(brake, n)} are refused until ${moment(brake.until)}`;
+export const brakeSentence = (brake: ActOfTeam & Braking, n: Naming): Sentence =>
+  say`${actorText(brake, n)} pulled the brake${forReason(brake.reason)}: approved ${brakedText(brake, n)} are refused until ${moment(brake.until)}`;
 
 /** For one that is running. */
 export const plannedBrakeSentence = (brake: Braking & { readonly id: number }, n: Naming): Sentence =>

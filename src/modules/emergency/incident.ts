@@ -45,9 +45,9 @@ export function runningIncident(
 export const waitingIncidents = ({ unratified }: BreakGlass): readonly Unratified[] =>
   unratified.filter(({ id, uses }) => id !== uses[0]);
 
-/** Several can be open once teams have their own. */
-export const closeCommand = ({ id, team }: Pick<EndedBreakGlass, 'id' | 'team'>): string =>
-  `kubectl chain breakglass close${team === undefined ? '' : ` ${id}`}`;
+/** The number is needed only once teams have their own break-glass. */
+export const closeCommand = ({ id, team }: Pick<EndedBreakGlass, 'id' | 'team'>, isOneOfSeveral = false): string =>
+  `kubectl chain breakglass close${team === undefined && !isOneOfSeveral ? '' : ` ${id}`}`;
 
 /** Undefined if the member may open a break-glass, or continue the one with this id. */
 export function openingObstacle(

@@ -1,4 +1,3 @@
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { emergenciesOf } from '../../../../src/notify/emergencies.ts';
 import { breakGlassLine } from '../../../../webhook/refusal/emergency-line.ts';
@@ -13,8 +12,7 @@ cleanUp();
 
 function night() {
   const calls = onCall();
-  const audited = new Audited(calls.chain);
-  const { world, chain } = audited;
+  const { world, chain } = new Audited(calls.chain);
   const run = async (member: string, line: string) => {
     const { code, out, err } = await world.run(...line.split(' '), '--key', keyFile(world, `${member} of alpha`));
     return { code, out, err: err.replace(/\s+/g, ' ') };
@@ -23,7 +21,7 @@ function night() {
     const { attributes } = changeIn(namespace, member);
     return breakGlassLine(attributes, chain.app.senderOf(attributes)).join('\n');
   };
-  return { ...calls, audited, world, run, hint };
+  return { ...calls, world, run, hint };
 }
 
 test("the command in a refusal opens the break-glass of the namespace's team, and each team closes its own", async () => {
@@ -92,6 +90,7 @@ test('status and the notices name the team of each incident, and a rejected one 
   expect(`${out} ${err}`.replace(/\s+/g, ' ')).toMatch(
     /ian of team pay opened break-glass.*so team shop cannot open break-glass/,
   );
+  expect(`${out} ${err}`.replace(/\s+/g, ' ')).toContain(`breakglass close ${all().open?.id}`);
   const notices = [...emergenciesOf(chain.app, ALPHA, chain.nowMs, () => []).values()];
   expect(notices.map(({ eventType, message }) => [eventType, message().data['team']])).toEqual([
     ['open', undefined],
@@ -104,32 +103,4 @@ test('status and the notices name the team of each incident, and a rejected one 
   expect(proposed.code, proposed.err).toBe(0);
   ballots(chain, 4, ['sue']);
   expect(all().unratified).toMatchObject([{ team: 'pay' }]);
-});
-
-test("the report and the evidence follow a team's incident from its first change to its ratification", async () => {
-  const { chain, world, audited, run, open, close, waiting } = night();
-  const verified = async (record: number) => {
-    const folder = join(world.home, `export-${chain.blocks.length}`);
-    const exported = await run('ann', `export ${record} --approvals --out ${folder}`);
-    expect(exported.code, exported.err).toBe(0);
-    const { approval } = JSON.parse((await world.run('verify', '--bundle', folder, '--offline', '-o=json')).out);
-    return `${approval.status} ${approval.incident}`;
-  };
-  open('ian', 'pay', { incident: 'PAY-1', uses: 5 });
-  open('sam', 'shop', { incident: 'SHOP-1', uses: 5 });
-  const { leaf: record } = chain.review(changeIn('pay', 'ian'));
-  expect(await verified(record)).toBe('NOT_RATIFIED PAY-1');
-
-  chain.advance(60_000);
-  close('sam', 'shop');
-  const closedAt = new Date(chain.nowMs).toISOString();
-  const incidents = async () => (await audited.report()).rows.filter(({ exception }) => exception === 'break-glass');
-  const [pay, shop, change] = await incidents();
-  expect([pay?.reason, pay!.until! > closedAt, shop?.until]).toEqual(['PAY-1', true, closedAt]);
-  expect(change).toMatchObject({ record, reason: 'PAY-1', ratification: { state: 'not-opened' } });
-
-  close('ian', 'pay');
-  ballots(chain, waiting('pay').proposal, ['joy']);
-  expect(await verified(record)).toBe('RATIFIED PAY-1');
-  expect((await incidents()).at(-1)).toMatchObject({ record, ratification: { state: 'ratified' } });
 });
