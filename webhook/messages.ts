@@ -18,9 +18,9 @@ export const TOO_MANY = 'TooManyRequests';
 /** A name with a newline must not start a line that looks like ours. */
 export const linesOf = (...lines: readonly string[]): string => lines.map(visibleText).join('\n');
 
-export function brakeText(brake: Brake | PlannedBrake): string {
+export function brakeText(brake: Brake | PlannedBrake, isOneCompany = false): string {
   const { reason, untilMs } = brake;
-  const org = 'id' in brake ? `the planned brake/${brake.id}` : brake.org;
+  const org = 'id' in brake ? `the planned brake/${brake.id}` : isOneCompany ? brake.member : brake.org;
   return `${registry.GOVERNANCE_BRAKE.message({ org, until: new Date(untilMs).toISOString() })}: ${reason}`;
 }
 

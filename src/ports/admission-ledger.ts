@@ -173,6 +173,8 @@ export interface AdmissionLedger {
   /** The applier of a proposal, or else the user who made it. */
   userOf(proposal: number): string | undefined;
   senderOf(attributes: ChangeAttributes): Sender | undefined;
+  /** Then an answer names people without their organisation. */
+  isOneCompany(): boolean;
   /** Whether it is a port-forward to the pod of one of the chain's nodes. */
   isNodeConnection?(attributes: ChangeAttributes): boolean;
   /** Key of the cluster with its id, or undefined while the node does not have it. Without it the node serves no webhook. */

@@ -50,6 +50,7 @@ export interface Predictions {
   isDeployer(attributes: ChangeAttributes): boolean;
   userOf(proposal: number): string | undefined;
   senderOf(attributes: ChangeAttributes): Sender | undefined;
+  isOneCompany(): boolean;
   /**
    * The answer to a repeated refusal, without a transaction: there is an open proposal, a standing rejection, or an approval for a later time or another
    * user, for exactly this change, and `code` says what it lacks. Null if a transaction could change anything.

@@ -61,6 +61,7 @@ export function createPredictions(sha256: Sha256, upcoming: () => Upcoming): Pre
       const proposal = readProposal(upcoming().docs, id);
       return proposal?.grants?.deployer ?? proposal?.requester.user;
     },
+    isOneCompany: () => organisations(upcoming().docs).length === 1,
     senderOf: (attributes) => {
       const { docs, timeMs } = upcoming();
       return senderOf(docs, sha256, attributes, timeMs);

@@ -17,7 +17,7 @@ import type { TicketService } from './tickets.ts';
 interface Deps {
   readonly reader: Pick<
     LedgerReader,
-    'evaluate' | 'warnedBy' | 'waitingProposal' | 'isDeployer' | 'userOf' | 'senderOf'
+    'evaluate' | 'warnedBy' | 'waitingProposal' | 'isDeployer' | 'userOf' | 'senderOf' | 'isOneCompany'
   > &
     Pick<Application, 'info'>;
   readonly clusterKey: AdmissionLedger['clusterKey'];
@@ -47,6 +47,7 @@ export function createAdmissionLedger(deps: Deps): AdmissionLedger {
     waitingProposal: (attributes) => deps.reader.waitingProposal(attributes),
     isDeployer: (attributes) => deps.reader.isDeployer(attributes),
     userOf: (proposal) => deps.reader.userOf(proposal),
+    isOneCompany: () => deps.reader.isOneCompany(),
     senderOf: (attributes) => deps.reader.senderOf(attributes),
     clusterKey: deps.clusterKey,
     readBarrier: deps.readBarrier,

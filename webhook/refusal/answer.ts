@@ -30,6 +30,7 @@ const LINES_MAX = 4;
 interface Circumstances {
   readonly appVersion: number;
   readonly sender?: Sender | undefined;
+  readonly isOneCompany?: boolean;
   /** The reason why a tool or the cluster will request this change again, if it will. */
   readonly passing?: string | undefined;
   /** The body hides a password, so nobody can apply the change from the log. */
@@ -65,11 +66,11 @@ export function refusedAnswer(change: ChangeAttestation, decided: Refused, circu
 function messageLines(
   change: ChangeAttestation,
   outcome: Refused,
-  { appVersion, sender, passing, hasPasswords }: Circumstances,
+  { appVersion, sender, passing, hasPasswords, isOneCompany }: Circumstances,
 ): readonly string[] {
   const { attributes } = change;
   const { code, proposal, leaf } = outcome;
-  const first = headline(attributes, outcome);
+  const first = headline(attributes, outcome, isOneCompany);
   if (!isServed(appVersion))
     return [first, 'The rules of this chain are too old. A member must first run: kubectl chain propose upgrade'];
   const breakGlass = breakGlassLine(attributes, sender);
@@ -81,7 +82,7 @@ function messageLines(
   if (outcome.brake) {
     // The command must name the member, because the company's name alone would release all of its brakes.
     const { org, member } = outcome.brake;
-    const release = `kubectl chain propose brake --release ${shellWord(`${org}/${member}`)}`;
+    const release = `kubectl chain propose brake --release ${shellWord(isOneCompany && member !== org ? member : `${org}/${member}`)}`;
     return [first, memberCommand(sender, 'To ask for a vote that releases the brake', release), ...ofIncident];
   }
   if (outcome.plannedStop) {

@@ -31,8 +31,8 @@ const FAMILIAR_GROUPS = [
 ];
 
 /** `restarting deployment shop/web needs 2 approvals (GOVERNANCE_VOTES_REQUIRED).` */
-export const headline = (attributes: ChangeAttributes, outcome: Refused): string =>
-  `${actionOf(attributes)} ${objectOf(attributes)} ${verdictOf(outcome, attributes)} (${outcome.code}).`;
+export const headline = (attributes: ChangeAttributes, outcome: Refused, isOneCompany = false): string =>
+  `${actionOf(attributes)} ${objectOf(attributes)} ${verdictOf(outcome, attributes, isOneCompany)} (${outcome.code}).`;
 
 function actionOf(attributes: ChangeAttributes): string {
   const { operation, subresource } = attributes;
@@ -51,8 +51,8 @@ function objectOf({ group, resource, namespace, name }: ChangeAttributes): strin
 const singular = (resource: string): string =>
   resource === 'endpoints' ? resource : resource.replace(/ies$/, 'y').replace(/(?<=ss)es$|s$/, '');
 
-function verdictOf({ code, proposal, counts, brake, leaseMs }: Refused, attributes: ChangeAttributes): string {
-  if (proposal === null) return brake ? `is stopped: ${brakeText(brake)}` : 'is refused';
+function verdictOf({ code, proposal, counts, brake, leaseMs }: Refused, attributes: ChangeAttributes, isOneCompany: boolean): string {
+  if (proposal === null) return brake ? `is stopped: ${brakeText(brake, isOneCompany)}` : 'is refused';
   if (leaseMs !== null) return 'is approved only once, and an earlier request has reserved that approval';
   if (code === 'GOVERNANCE_POD_NOT_SEEN')
     return 'is approved, but has to wait until kubectl-chain has seen the new container';

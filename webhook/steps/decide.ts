@@ -31,6 +31,7 @@ export function answerOf(
       return refusedAnswer(attestation, outcome, {
         appVersion: ledger.appVersion(),
         sender: ledger.senderOf(attestation.attributes),
+        isOneCompany: ledger.isOneCompany(),
         passing,
         hasPasswords,
       });

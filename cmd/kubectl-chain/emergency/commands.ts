@@ -52,11 +52,11 @@ export const emergencyCommands: readonly CommandDefinition[] = [
         )
         .option(
           '--release <org>',
-          'the brake to release: ORG for all brakes of an organisation, ORG/MEMBER for the brake of one member, TEAM for those of a team, or the number of a planned brake',
+          'the brake to release: ORG for all brakes of an organisation, [ORG/]MEMBER for the brake of one member, TEAM for those of a team, or the number of a planned brake',
         )
         .option(
           '--extend <org>',
-          'the brake to extend: ORG, ORG/MEMBER or TEAM (to at most 24h from now), or the number of a planned brake',
+          'the brake to extend: ORG, [ORG/]MEMBER or TEAM (to at most 24h from now), or the number of a planned brake',
         )
         .option('--for <duration>', 'how long a planned brake lasts; with --extend, how much time to add (default 1h)'),
     run: async (terminal, words, options) => (await import('./brake.ts')).proposeBrake(terminal, words, options),

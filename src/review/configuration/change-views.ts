@@ -121,7 +121,7 @@ export async function reviewConfig(
 }
 
 /** The remarks on these kinds name no Kubernetes objects, which could be taken for people. */
-const ABOUT_PEOPLE = /^(member|team|committee|binding|access)-/;
+const ABOUT_PEOPLE = /^(member|team|committee|binding|access)-|^brake-set$/;
 
 function withPlainNames(review: ChangeReview, orgs: readonly Staffed[]): ChangeReview {
   const plain = (texts: readonly string[]): readonly string[] => texts.map((text) => withoutOrg(text, orgs));
@@ -130,6 +130,7 @@ function withPlainNames(review: ChangeReview, orgs: readonly Staffed[]): ChangeR
     weakenings: plain(review.weakenings),
     warnings: plain(review.warnings),
     notes: plain(review.notes),
+    diff: review.diff.map((line) => (/^[-+ ] (members?|by): /.test(line) ? withoutOrg(line, orgs) : line)),
   };
 }
 

@@ -76,7 +76,8 @@ const SIGNATURE = {
   void: ' (signed with a key that no longer counts)',
 } as const;
 
-export function authorLine(actor: string, org: string): string {
+export function authorLine(actor: string, org: string, orgs: readonly string[] = []): string {
+  if (orgs.length === 1 && orgs[0] === org) return nameAmong(orgs, actor);
   return org === '' ? `${actor} (not a member)` : `${actor} (${org})`;
 }
 
@@ -137,7 +138,7 @@ function rowsOf(proposal: ProposalJson, counts: string, now: number, isFull: boo
   return [
     ['proposal', detail(`proposal/${proposal.id}, instance ${proposal.instance}, ${stateText(proposal)}`)],
     ...stopFields(proposal),
-    ['author', detail(`${authorLine(proposal.author, proposal.authorOrg)}${SIGNATURE[proposal.authorSignature]}`)],
+    ['author', detail(`${authorLine(proposal.author, proposal.authorOrg, proposal.electors)}${SIGNATURE[proposal.authorSignature]}`)],
     [
       'claimants',
       [proposal.author, `${proposal.authorOrg}/${proposal.author}`].includes(claimedBy) ? detail(claimants) : claimants,

@@ -54,6 +54,7 @@ export class ScriptedLedger implements AdmissionLedger {
   evaluation: Evaluation | ((change: ChangeAttestation) => Evaluation) = { kind: 'unmatched' };
   warned: readonly Warned[] = [];
   readonly warnedBy = (): readonly Warned[] => this.warned;
+  readonly isOneCompany = (): boolean => false;
   readonly senderOf = (): undefined => undefined;
   readonly waitingProposal = (): undefined => undefined;
   readonly isDeployer = (): boolean => true;

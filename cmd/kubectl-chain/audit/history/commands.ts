@@ -19,7 +19,7 @@ export const auditCommands: readonly CommandDefinition[] = [
         .option('--no-pager', 'do not page the diffs through $PAGER')
         .option(
           '--actor <user>',
-          'only records of this Kubernetes user, or of ORG/MEMBER and the users mapped to it',
+          'only records of this Kubernetes user, or of [ORG/]MEMBER and the users mapped to it',
           once,
         )
         .option('--operation <operation>', 'only this operation: CREATE, UPDATE, DELETE, CONNECT, APPROVE, ...', once)

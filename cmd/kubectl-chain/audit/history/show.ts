@@ -44,6 +44,7 @@ import { withContents } from '../../../../src/review/proposal/contents.ts';
 import { shownJson } from '../../../../src/review/proposal/shown-json.ts';
 import { fieldLine } from '../../../../src/review/terminal/heading.ts';
 import { say } from '../../../../src/text/sentence.ts';
+import { organisations } from '../../../../src/review/chain/state-documents.ts';
 
 export interface ShowOptions extends ListOptions, KeyOptions, ReviewOptions {
   /** Show every diff of a proposal, however many there are. */
@@ -105,7 +106,8 @@ async function showRecord(session: Session, reference: RecordReference, options:
     } as RecordJson);
   const text = diff?.diff ?? null;
   const shown = text === null ? '' : `Diff:\n${paintDiff(terminal, text)}`;
-  await printPaged(terminal, options, 'stdout', recordText(described, emergency) + originText(origin) + shown);
+  const orgs = (await organisations(session)).map(({ name }) => name);
+  await printPaged(terminal, options, 'stdout', recordText(described, emergency, orgs) + originText(origin) + shown);
   terminal.stderr(otherCompanyNote(lines));
   if (impersonation !== undefined) {
     const { id, state, detail } = impersonation;
@@ -143,7 +145,7 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
   return printOne(terminal, options, proposalView, shownJson(read, review));
 }
 
-function recordText(record: RecordJson, emergency: EmergencyUse | null): string {
+function recordText(record: RecordJson, emergency: EmergencyUse | null, orgs: readonly string[]): string {
   const { grant, witnesses, proof, persistedBy, notPersistedBy } = record;
   const fields: readonly (readonly [string, string])[] = [
     ['Index', referenceText(record)],
@@ -152,7 +154,7 @@ function recordText(record: RecordJson, emergency: EmergencyUse | null): string 
     ['Received', record.received],
     ['Type', record.type],
     ['Cluster', record.cluster],
-    ['Actor', authorLine(record.actor, record.org)],
+    ['Actor', authorLine(record.actor, record.org, orgs)],
     ['Operation', record.operation],
     ['Object', [resourceCell(record), record.namespace, record.name].filter((part) => part !== '').join(' ')],
     ['UID', record.uid],

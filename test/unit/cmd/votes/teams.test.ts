@@ -13,6 +13,8 @@ import { signerOf } from '../../state-machine/test-chain.ts';
 import { attested, deployment, keys, updateRequest } from '../chain-fixtures.ts';
 import { canonicalisesForMembers, clusterOf } from '../fake-cluster.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
+import { BRAKES_KEY } from '../../../../src/modules/emergency/state-keys.ts';
+import { refusedAnswer } from '../../../../webhook/refusal/answer.ts';
 
 cleanUp();
 
@@ -84,7 +86,7 @@ test('the votes of a team are counted as people, and no screen names the company
   expect(err).toContain('Comment by kim');
   expect(err).toContain('approve proposal/2 as ian? [y/N] proposal/2: 1 of 2: ian; waiting for joy or kim of team pay');
   expect(err).not.toMatch(/alpha\/|:author|Policy:/);
-  const { out } = await as('ann', 'show proposal/3');
+  const { out } = await as('ann', 'show proposal/3 --full');
   expect(out).toContain('add member zoe');
   expect(out).not.toContain('alpha/');
 });
@@ -123,6 +125,21 @@ test('the author of a change is offered a vote only if it can count', async () =
   decideBy(chain, FOUNDERS, { type: 'policy-put', name: 'base', spec, replaces: null });
   expect(await propose('pay')).toMatch(/and add your vote.*1 of 2: sam; waiting for ian, joy or kim of team pay/);
   expect(await propose('base')).toMatch(/as sam\? \[y\/N\] .*of the committee/);
+});
+
+test('the refusal of a braked change names the member, and its command works with that name', async () => {
+  const { as, chain } = begin();
+  await as('ann', 'brake -n pay --reason odd --yes');
+  const { change } = attested(updateRequest('v1', 'v2', 'ian@alpha', 'pay'));
+  const [brake] = chain.app.stateGet(BRAKES_KEY) ?? [];
+  const nothing = { proposal: null, otherApproved: null, binding: null, leaseMs: null, height: null, leaf: null };
+  const { refusal } = refusedAnswer(
+    { ...change, admissionUid: '' },
+    { kind: 'refused', code: 'GOVERNANCE_BRAKE', counts: [], ...nothing, ...(brake && { brake }) },
+    { ...chain.app.info(), isOneCompany: chain.app.isOneCompany() },
+  );
+  expect(refusal?.message).toMatch(/is stopped: ann has stopped such changes[^]*propose brake --release ann$/);
+  expect((await as('bob', 'propose brake --release ann --dry-run')).err).toContain('  by: ann\n');
 });
 
 test('only the names of the members of the only organisation are shortened', () => {
