@@ -51,7 +51,11 @@ function objectOf({ group, resource, namespace, name }: ChangeAttributes): strin
 const singular = (resource: string): string =>
   resource === 'endpoints' ? resource : resource.replace(/ies$/, 'y').replace(/(?<=ss)es$|s$/, '');
 
-function verdictOf({ code, proposal, counts, brake, leaseMs }: Refused, attributes: ChangeAttributes, isOneCompany: boolean): string {
+function verdictOf(
+  { code, proposal, counts, brake, leaseMs }: Refused,
+  attributes: ChangeAttributes,
+  isOneCompany: boolean,
+): string {
   if (proposal === null) return brake ? `is stopped: ${brakeText(brake, isOneCompany)}` : 'is refused';
   if (leaseMs !== null) return 'is approved only once, and an earlier request has reserved that approval';
   if (code === 'GOVERNANCE_POD_NOT_SEEN')

@@ -65,7 +65,10 @@ function answerOf(evaluation: Evaluation, change: AttestedChange, ledger: Admiss
     case 'braked':
       return {
         outcome: 'dry-run',
-        warnings: [`kubectl-chain: ${changeTitle(attributes)} is stopped: ${brakeText(evaluation.brake, ledger.isOneCompany())}`, ...warned],
+        warnings: [
+          `kubectl-chain: ${changeTitle(attributes)} is stopped: ${brakeText(evaluation.brake, ledger.isOneCompany())}`,
+          ...warned,
+        ],
       };
     case 'emergency':
       return {

@@ -138,7 +138,12 @@ function rowsOf(proposal: ProposalJson, counts: string, now: number, isFull: boo
   return [
     ['proposal', detail(`proposal/${proposal.id}, instance ${proposal.instance}, ${stateText(proposal)}`)],
     ...stopFields(proposal),
-    ['author', detail(`${authorLine(proposal.author, proposal.authorOrg, proposal.electors)}${SIGNATURE[proposal.authorSignature]}`)],
+    [
+      'author',
+      detail(
+        `${authorLine(proposal.author, proposal.authorOrg, proposal.electors)}${SIGNATURE[proposal.authorSignature]}`,
+      ),
+    ],
     [
       'claimants',
       [proposal.author, `${proposal.authorOrg}/${proposal.author}`].includes(claimedBy) ? detail(claimants) : claimants,
