@@ -6,7 +6,7 @@ import type { Refused } from '../../src/ports/admission-ledger.ts';
 import type { ChangeAttributes } from '../../src/types/change.ts';
 import { brakeText } from '../messages.ts';
 import { obstacleText } from './window-lines.ts';
-import { nameAmong } from '../../src/client/sentences/naming.ts';
+import { personOf } from '../../src/governance/teams/roster.ts';
 
 const OPERATIONS = { CREATE: 'creating', UPDATE: 'changing', DELETE: 'deleting', CONNECT: 'connecting to' } as const;
 const SUBRESOURCES = new Map([
@@ -64,7 +64,7 @@ function verdictOf(
   if (obstacle !== undefined) return obstacle;
   if (proposal.state === 'REJECTED') return 'was rejected';
   if (proposal.stop !== undefined)
-    return `is no longer approved: proposal/${proposal.id} ${stopText(proposal.stop, (id) => nameAmong(proposal.electors, id))}`;
+    return `is no longer approved: proposal/${proposal.id} ${stopText(proposal.stop, (id) => (isOneCompany ? personOf(id).member : id))}`;
   if (proposal.state === 'APPROVED') return 'has an approval, but it does not cover this request';
   if (proposal.state !== 'OPEN') return 'is not approved';
   const missing = Math.max(0, ...counts.map(({ progress }) => progress.missing));

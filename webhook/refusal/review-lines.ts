@@ -2,7 +2,6 @@ import { allOf, counted } from '../../src/codec/english.ts';
 import { inline } from '../../src/text/terminal.ts';
 import { currentVotes } from '../../src/governance/progress/later-votes.ts';
 import type { Proposal } from '../../src/modules/proposals/types.ts';
-import { nameAmong } from '../../src/client/sentences/naming.ts';
 
 /** The commands that follow must still fit into the message. */
 const REJECTIONS_MAX = 4;
@@ -20,7 +19,7 @@ export function reviewLines(proposal: Proposal, isCurrent: boolean): readonly st
   const lines = rejections.slice(-REJECTIONS_MAX).map(({ org, member, reason }) => {
     const why = reason.trim() === '' ? 'no reason given' : `"${cut(inline(reason), REASON_CHARS_MAX)}"`;
     const verb = state === 'OPEN' ? 'votes against' : state === 'REJECTED' ? 'rejected' : 'voted against';
-    const who = nameAmong(proposal.electors, `${org}/${cut(inline(member), NAME_CHARS_MAX)}`);
+    const who = (proposal.electors.length === 1 ? '' : `${org}/`) + cut(inline(member), NAME_CHARS_MAX);
     return `${who} ${verb} proposal/${id}: ${why}`;
   });
   const more = [

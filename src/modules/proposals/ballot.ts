@@ -21,7 +21,7 @@ import { revokeIfLost, settle, stopIfLost, updateObjectionPeriod } from './settl
 import { canBeStopped } from './stop.ts';
 import { idOf, isOnRoster, rosterAtApproval } from '../../governance/teams/roster.ts';
 import { lacksReason, patternsOf, reasonText } from '../../governance/reasons/required.ts';
-import { ballotRefusal } from '../../governance/ballot-refusal.ts';
+import { ballotRefusal } from '../../governance/members/ballot-refusal.ts';
 
 /**
  * The most ballots that a proposal stores for one organisation. Even with reasons of full length, the ballots of 23

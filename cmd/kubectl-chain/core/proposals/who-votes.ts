@@ -3,7 +3,7 @@ import { keyIdOf } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 import { mayVote, type Person } from '../../../../src/governance/author.ts';
-import { ballotRefusal } from '../../../../src/governance/ballot-refusal.ts';
+import { ballotRefusal } from '../../../../src/governance/members/ballot-refusal.ts';
 import { electorsOf, thresholdsOf } from '../../../../src/governance/electors.ts';
 import { subjectOf } from '../../../../src/governance/members/recusal.ts';
 import { requirementsOf } from '../../../../src/governance/requirement.ts';

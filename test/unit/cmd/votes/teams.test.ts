@@ -15,6 +15,7 @@ import { canonicalisesForMembers, clusterOf } from '../fake-cluster.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 import { BRAKES_KEY } from '../../../../src/modules/emergency/state-keys.ts';
 import { refusedAnswer } from '../../../../webhook/refusal/answer.ts';
+import { stateDocument } from '../../../../src/replica/state-document.ts';
 
 cleanUp();
 
@@ -131,11 +132,11 @@ test('the refusal of a braked change names the member, and its command works wit
   const { as, chain } = begin();
   await as('ann', 'brake -n pay --reason odd --yes');
   const { change } = attested(updateRequest('v1', 'v2', 'ian@alpha', 'pay'));
-  const [brake] = chain.app.stateGet(BRAKES_KEY) ?? [];
+  const [brake] = stateDocument(chain.app, BRAKES_KEY) ?? [];
   const nothing = { proposal: null, otherApproved: null, binding: null, leaseMs: null, height: null, leaf: null };
   const { refusal } = refusedAnswer(
     { ...change, admissionUid: '' },
-    { kind: 'refused', code: 'GOVERNANCE_BRAKE', counts: [], ...nothing, ...(brake && { brake }) },
+    { kind: 'refused', code: 'GOVERNANCE_BRAKE', counts: [], ...nothing, brake: brake ?? null },
     { ...chain.app.info(), isOneCompany: chain.app.isOneCompany() },
   );
   expect(refusal?.message).toMatch(/is stopped: ann has stopped such changes[^]*propose brake --release ann$/);

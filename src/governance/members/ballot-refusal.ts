@@ -1,7 +1,7 @@
-import { ChainError } from '../errors/chain-error.ts';
-import type { Proposal } from '../modules/proposals/types.ts';
-import { isRecused, mayVote, speaksForOrg, type Person } from './author.ts';
-import { isOnRoster } from './teams/roster.ts';
+import { ChainError } from '../../errors/chain-error.ts';
+import type { Proposal } from '../../modules/proposals/types.ts';
+import { isRecused, mayVote, speaksForOrg, type Person } from '../author.ts';
+import { isOnRoster } from '../teams/roster.ts';
 
 /** Why this voter has no ballot on this proposal. The chain refuses with it, and the plugin says it before anything is signed. */
 export function ballotRefusal(proposal: Proposal, person: Person): ChainError | undefined {
