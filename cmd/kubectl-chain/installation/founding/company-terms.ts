@@ -60,7 +60,13 @@ export function describeCompany(terms: Terms, more: readonly LabelledRow[] = [])
       ...when(specs.length === 0 || clusters.length === 0, 'no change needs votes'),
     ],
     ['Members', ...orgs.flatMap(({ members }) => members.map((member) => memberText(terms, member)))],
-    ['Committee', ...orgs.flatMap(({ committee }) => (committee ? committeeText(committee) : []))],
+    // The row would only repeat the members if they are all in it.
+    [
+      'Committee',
+      ...orgs.flatMap(({ committee, members }) =>
+        committee && committee.length < members.length ? committeeText(committee) : [],
+      ),
+    ],
     ['Exempt', ...when(exempt.size > 0, [...exempt].join(', '))],
     ['Helm', ...when(deployers.length > 0, `${allOf(deployers)} may edit release history without votes`)],
     [
