@@ -14,6 +14,7 @@ import {
 } from '../author.ts';
 import { voters } from '../electors.ts';
 import { frozenVotersHeard } from '../members/frozen-voters.ts';
+import { isLeaver } from '../members/leavers.ts';
 import { idOf, membersNamed, personOf, voterIds } from '../teams/roster.ts';
 import { countRequirement, type TallyInput } from '../tally.ts';
 
@@ -142,9 +143,11 @@ function withoutBallot(proposal: TallyInput, org: Organisation | undefined): rea
   const voted = new Set(
     proposal.votes.flatMap((vote) => (vote.org === org.name && vote.frozen !== true ? [vote.member] : [])),
   );
+  // Those whom the directory froze may approve too, but they have probably left, so nobody waits for them.
+  const heard = frozenVotersHeard(org, proposal).filter(({ name }) => !isLeaver(org, name));
   return voters(org)
     .filter(({ name, frozen }) => frozen !== true && !voted.has(name))
-    .concat(frozenVotersHeard(org, proposal))
+    .concat(heard)
     .map(({ name }) => name)
     .sort()
     .map((member) => ({ org: org.name, member }));

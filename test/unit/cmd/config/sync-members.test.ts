@@ -134,6 +134,14 @@ describe('members sync', () => {
     expect(frozen()).toEqual(['fay']);
   });
 
+  test('waits for no leaver, although one can approve the thaw of their own key', async () => {
+    const { chain, as, sync } = company();
+    await sync(listWithout('eve', 'fay'));
+    await as('ann', 'propose', 'member', '--thaw=eve', '--yes');
+    const { code, err } = await as('eve', 'approve', String(newestProposal(chain)), '--yes');
+    expect([code, err.includes('waiting for'), err.includes('fay')], err).toEqual([0, true, false]);
+  });
+
   test('keeps check quiet for two days', async () => {
     const { chain, sync, org } = company();
     const kinds = (laterMs: number) =>
