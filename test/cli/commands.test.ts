@@ -168,6 +168,9 @@ describe('the configuration', () => {
   step('alice', 'kubectl chain propose cluster --platform eks', PROPOSED, CONFIRMS);
   step('bob', 'kubectl chain propose binding --kube-user ci --member acme', PROPOSED, CONFIRMS);
   step('bob', 'kubectl chain propose team database --add acme/bob,acme/carol', PROPOSED, CONFIRMS);
+  step('bob', 'kubectl chain propose committee --remove carol --dry-run', /carol leaves the committee.*dry run/s);
+  step('bob', 'kubectl chain members export | tee people.yaml', /committee: \[alice, bob, carol\]/);
+  step('bob', 'kubectl chain propose people -f people.yaml --check', /the chain matches the file/);
   step('bob', 'kubectl chain propose params -f params.yaml', PROPOSED, CONFIRMS);
   step('carol', 'kubectl chain drill', PROPOSED, CONFIRMS);
   step('carol', 'kubectl chain propose receipts', /the chain already has receipts/, REFUSED);

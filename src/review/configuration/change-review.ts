@@ -6,7 +6,6 @@ import { hasUnseen } from '../../codec/visible-text.ts';
 import { command, say, type Text } from '../../text/sentence.ts';
 import type { ObjectsReview } from '../objects/objects-review.ts';
 import type { Remark } from '../remark.ts';
-import type { PeopleMoves } from './committee/people-effects.ts';
 import type { Row } from '../diff/row.ts';
 import type { Proposal } from '../../modules/proposals/types.ts';
 import { shellWord } from '../../errors/shell-word.ts';
@@ -41,6 +40,12 @@ export interface ChangeReview {
   readonly records: readonly RecordReview[];
   /** Of a ratification: each object before and after. People then see `weakenings`, `diff` and `records` only with --full. */
   readonly objects?: RatifiedObjects;
+}
+
+/** People as ORG/MEMBER. */
+export interface PeopleMoves {
+  readonly joining: readonly string[];
+  readonly leaving: readonly string[];
 }
 
 export interface RatifiedObjects {

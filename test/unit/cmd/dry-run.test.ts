@@ -211,6 +211,8 @@ test('no other command has --dry-run', () => {
     'propose step-in',
     'propose tariff',
     'propose team',
+    'propose people',
+    'propose committee',
     'propose correction',
     'dispute',
     'invite',

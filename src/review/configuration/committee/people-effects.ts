@@ -5,19 +5,13 @@ import { idOf } from '../../../governance/teams/roster.ts';
 import type { Member, MemberRole, UserBinding } from '../../../types/chain.ts';
 import type { ConfigChange } from '../../../types/config-change.ts';
 import type { Staff } from '../../chain/staff.ts';
-import { missingIn, when } from '../change-review.ts';
+import { missingIn, when, type PeopleMoves } from '../change-review.ts';
 import { COMMITTEE_POWERS } from './review-committee.ts';
 import { POWERS } from './review-member.ts';
 import { policiesNaming, staffAfter } from './staff.ts';
 
 export interface People extends Staff {
   readonly bindings: readonly UserBinding[];
-}
-
-/** People as ORG/MEMBER. */
-export interface PeopleMoves {
-  readonly joining: readonly string[];
-  readonly leaving: readonly string[];
 }
 
 interface Effects extends PeopleMoves {

@@ -131,7 +131,10 @@ test('a file that is out of date thaws nobody, and its voters learn that a leave
   people.people.push({ name: 'dave', key: relative(world.home, await descriptor('dave')) });
   await decide(...saved());
   await decide('member', '--delete=dave');
-  expect((await propose(...saved(), '--dry-run')).err).toContain('dave was a member before, and would return');
+  expect((await propose(...saved(), '--apply', '--dry-run')).err).toContain(
+    'dave was a member before, and would return',
+  );
+  expect(chain.app.liveProposals()).toEqual([]);
 
   people.people.pop();
   const org = chain.genesis.orgs[0]!.name;

@@ -41,6 +41,7 @@ test.each([
   [['--add=eve', '--remove=eve'], 'both --add and --remove'],
   [['--remove=bob,eve'], 'would have 1 member, but its vote needs 2'],
   [['--add=eve'], 'CLI_NOTHING'],
+  [['--remove=eve', '--dry-run'], 'eve leaves the committee'],
 ])('propose committee %j proposes nothing', async (flags, words) => {
   const { chain, propose } = company();
   expect((await propose('committee', ...flags)).err).toContain(words);
