@@ -1,8 +1,10 @@
 /** How the person who reads a message can end a brake, a break-glass or an access, or whom to ask. */
+import type { ReadDocuments } from '../../../src/execution/documents.ts';
 import { KEY } from '../../../src/execution/state-keys.ts';
 import { shellWord } from '../../../src/errors/shell-word.ts';
-import { isSamePerson } from '../../../src/governance/author.ts';
+import { isSamePerson, type Person } from '../../../src/governance/author.ts';
 import { configurationApprovals } from '../../../src/governance/requirement.ts';
+import { closingProblem } from '../../../src/modules/access/access.ts';
 import { ACCESSES_KEY, accessKey } from '../../../src/modules/access/state-keys.ts';
 import type { Access } from '../../../src/modules/access/types.ts';
 import { actingTeams } from '../../../src/modules/committee/teams.ts';
@@ -17,7 +19,8 @@ import { command, say, type Sentence } from '../../../src/text/sentence.ts';
 
 export interface EndingFacts extends Viewer {
   readonly configPolicy?: ConfigPolicy | undefined;
-  readonly accesses?: readonly Access[];
+  /** Who can close the access of each proposal. */
+  readonly accessClosers?: ReadonlyMap<number, readonly Person[]>;
   readonly teams?: readonly Team[];
 }
 
@@ -32,7 +35,11 @@ export async function readEndingFacts({ reader }: Session, viewer: Viewer): Prom
     listedDocuments(reader, ACCESSES_KEY, accessKey),
     evaluateOnState(reader, actingTeams),
   ]);
-  return { ...viewer, configPolicy, accesses, teams };
+  const accessClosers = await evaluateOnState(
+    reader,
+    (docs) => new Map(accesses.map((one) => [one.proposal, closersOf(docs, viewer, one)])),
+  );
+  return { ...viewer, configPolicy, accessClosers, teams };
 }
 
 const rolesOf = ({ orgs }: Viewer, { org, member }: Holder): readonly string[] =>
@@ -68,14 +75,14 @@ export function stoppingByVote(facts: EndingFacts, holder: Holder): Sentence {
   return say`${closes}. To stop it, ${needed ?? 'the other'} organisations can ${effect} by a vote${delay}: ${offer(facts, proposersIn(orgs), line)}`;
 }
 
-/** The member who has an access can close it, and so can the organisations that had a say in it. */
 export function closingAccess(facts: EndingFacts, proposal: number): Sentence {
   const line = `kubectl chain withdraw ${proposal}`;
-  const access = facts.accesses?.find((one) => one.proposal === proposal);
-  if (access === undefined) return command(line);
-  const { grant, approvers, requirements } = access;
-  const names = [grant.org, ...approvers.map(({ org }) => org), ...requirements.flatMap(({ veto }) => veto)];
-  const orgs = facts.orgs.filter(({ name }) => names.includes(name));
-  const others = signersWith(orgs, 'member', 'operator').filter((one) => !isSamePerson(one, grant));
-  return offer(facts, [grant, ...others], line);
+  const closers = facts.accessClosers?.get(proposal);
+  return closers === undefined ? command(line) : offer(facts, closers, line);
+}
+
+/** Its holder comes first. */
+function closersOf(docs: ReadDocuments, { orgs }: Viewer, access: Access): readonly Person[] {
+  const others = signersWith(orgs, 'member', 'operator').filter((one) => !isSamePerson(one, access.grant));
+  return [access.grant, ...others.filter((one) => closingProblem(docs, access, one) === undefined)];
 }

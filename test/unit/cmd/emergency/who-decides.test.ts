@@ -10,7 +10,7 @@ import { ballots, changeIn, FOUNDERS, PAY, twoTeams } from '../../modules/commit
 import { brakesIn } from '../../modules/emergency/acts.ts';
 import { findingBy, found } from '../../modules/findings/findings.ts';
 import { signerOf } from '../../state-machine/test-chain.ts';
-import { cleanUp, keyFile } from '../fake-terminal.ts';
+import { cleanUp, keyFile, type World } from '../fake-terminal.ts';
 import { Audited } from '../report/quarter.ts';
 
 cleanUp();
@@ -18,17 +18,22 @@ cleanUp();
 const BY_PAY = 'note: team pay decides on this proposal';
 const BY_COMMITTEE = 'note: the committee decides on this proposal';
 
+/** A key with a passphrase, and with the descriptor that says whose it is. */
+function describedKey(world: World, name: string): string {
+  const [signer, file] = [signerOf(`${name} of alpha`), keyFile(world, `${name} of alpha`, 'secret')];
+  const member = { name, key: signer.publicKey, roles: ['member'] } as const;
+  writeFileSync(descriptorOfKey(file), signMemberDescriptor({ org: ALPHA, member }, signer));
+  return file;
+}
+
 function begin() {
   const { world, chain } = new Audited(twoTeams());
   const run = (name: string, line: string) =>
     world.run(...line.split(' '), '--key', keyFile(world, `${name} of alpha`));
   /** Runs the command with a key that needs a passphrase, which nobody types. */
   const locked = (name: string, line: string) => {
-    const [signer, file] = [signerOf(`${name} of alpha`), keyFile(world, `${name} of alpha`, 'secret')];
-    const member = { name, key: signer.publicKey, roles: ['member'] } as const;
-    writeFileSync(descriptorOfKey(file), signMemberDescriptor({ org: ALPHA, member }, signer));
     world.replies = [];
-    return world.run(...line.split(' '), '--key', file);
+    return world.run(...line.split(' '), '--key', describedKey(world, name));
   };
   const passedBy = (people: readonly string[]): string => {
     const id = newestProposal(chain);
@@ -39,11 +44,11 @@ function begin() {
 }
 
 test('a team engages its own brake, and releases it by its name without the brake of another team', async () => {
-  const { chain, run, passedBy } = begin();
+  const { world, chain, run, passedBy } = begin();
   await run('ian', 'brake -n pay --reason odd --yes');
   await run('sam', 'brake -n shop --reason odd --yes');
   await run('ann', 'brake -n pay --reason odd --yes');
-  expect(brakesIn(chain).map(({ team }) => team)).toEqual(['pay', 'shop', undefined]);
+  expect((await world.run('status', '-o=jsonpath={.brakes[*].team}')).out.trim()).toBe('pay shop');
   expect((await run('joy', 'propose brake --release ann --dry-run')).err).toContain(BY_COMMITTEE);
   expect((await run('joy', 'propose brake --release pay --yes')).err).toContain(BY_PAY);
   expect(passedBy(PAY)).toBe('EXECUTED');
@@ -85,12 +90,18 @@ test.each([
   expect((await locked(name, line)).err).toMatch(first);
 });
 
-test('a request for access names the team that must approve it', async () => {
-  const { run, passedBy } = begin();
+test('a request for access names the team, and status offers its end only to those who can close it', async () => {
+  const { world, run, passedBy } = begin();
   expect((await run('ian', 'propose access -n pay --reason INC-7 --yes')).err).toContain(
     'needs the approval of team pay',
   );
   expect(passedBy(PAY)).toBe('EXECUTED');
+  const statusFor = async (name: string): Promise<string> => {
+    world.env['KUBECTL_CHAIN_KEY'] = describedKey(world, name);
+    return (await world.run('status')).err;
+  };
+  expect(await statusFor('joy')).toContain('to end it: kubectl chain withdraw 2');
+  expect(await statusFor('sam')).toContain('to end it: ask ian');
 });
 
 test.each([
