@@ -1,4 +1,3 @@
-import { canonicalText } from '../codec/index.ts';
 import type { PolicySpec, Selector } from './policy.ts';
 
 /** Entries of `exclude` that name users. */
@@ -22,17 +21,6 @@ export const withoutUsers = (entries: readonly Selector[], leaving: readonly str
     if (users === undefined) return [entry];
     return users.length === 0 ? [] : [{ ...entry, users }];
   });
-
-export function includesAll(entries: readonly Selector[], wanted: readonly Selector[]): boolean {
-  const present = new Set(entries.map((entry) => canonicalText(entry)));
-  return wanted.every((entry) => present.has(canonicalText(entry)));
-}
-
-export function onlyRemovesUsers(change: ExemptionChange): boolean {
-  const leaving = leavingUsers(change);
-  const left = withoutUsers(change.removed, leaving);
-  return leaving.length > 0 && includesAll(left, change.added) && includesAll(change.added, left);
-}
 
 /** The short form of an entry, for a transaction. */
 export function grouped(entry: Selector): object {

@@ -1,13 +1,7 @@
 import { canonicalText } from '../../codec/index.ts';
-import {
-  includesAll,
-  leavingUsers,
-  onlyRemovesUsers,
-  withoutUsers,
-  type ExemptionChange,
-} from '../../governance/exemptions.ts';
+import { leavingUsers, withoutUsers, type ExemptionChange } from '../../governance/exemptions.ts';
 import { parseExemptions, parsePolicySpec } from '../../governance/policy-parse.ts';
-import type { PolicySpec } from '../../governance/policy.ts';
+import type { PolicySpec, Selector } from '../../governance/policy.ts';
 import { digestsOfPolicy } from '../../governance/requirement.ts';
 import { policyDigest } from '../../ledger/version-hash.ts';
 import { invalidConfig } from '../../execution/config-refusal.ts';
@@ -31,6 +25,17 @@ export function putExemptions(x: Execution, change: ConfigChanges['exemption-put
   if (delayMs === undefined && !includesAll(before.spec.exclude, exemptions.removed))
     throw invalidConfig(type, `policy ${name} does not have the exemption that this change removes`);
   putKeepingProposals(x, before, parsePolicySpec(withExemptions(before.spec, exemptions, delayMs), x.appVersion));
+}
+
+function includesAll(entries: readonly Selector[], wanted: readonly Selector[]): boolean {
+  const present = new Set(entries.map((entry) => canonicalText(entry)));
+  return wanted.every((entry) => present.has(canonicalText(entry)));
+}
+
+export function onlyRemovesUsers(change: ExemptionChange): boolean {
+  const leaving = leavingUsers(change);
+  const left = withoutUsers(change.removed, leaving);
+  return leaving.length > 0 && includesAll(left, change.added) && includesAll(change.added, left);
 }
 
 /** For a new version that asks for the same votes on the same changes. */

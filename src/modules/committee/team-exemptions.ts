@@ -3,7 +3,6 @@ import type { ReadDocuments } from '../../execution/documents.ts';
 import type { ChainView, Deciders } from '../../execution/execution.ts';
 import { policyKey } from '../../execution/state-keys.ts';
 import { accountOf } from '../../governance/accounts.ts';
-import { onlyRemovesUsers } from '../../governance/exemptions.ts';
 import { partsOf } from '../../governance/match.ts';
 import { matchesAnyGlob, matchesGlob } from '../../governance/pattern.ts';
 import { parseExemptions } from '../../governance/policy-parse.ts';
@@ -12,6 +11,7 @@ import { HELM_RELEASE, RBAC_GROUP, TOKEN_SECRET } from '../../governance/rights.
 import { ownedNamespaces } from '../../governance/teams/owners.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
+import { onlyRemovesUsers } from './exemptions.ts';
 
 /** The resources of the core group that can need another right than `objects`. */
 const BEYOND_OBJECTS = [

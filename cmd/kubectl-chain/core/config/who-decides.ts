@@ -2,14 +2,17 @@
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { organisations, readPolicies } from '../../../../src/execution/active-config.ts';
 import type { ReadDocuments } from '../../../../src/execution/documents.ts';
-import { configKindOf } from '../../../../src/execution/execution.ts';
+import { configKindOf, type ConfigKinds } from '../../../../src/execution/execution.ts';
 import type { Person } from '../../../../src/governance/author.ts';
 import { isInCommittee } from '../../../../src/governance/electors.ts';
 import { grantOf, overriddenPolicies } from '../../../../src/modules/access/coverage.ts';
 import { decidersOf } from '../../../../src/modules/committee/deciders.ts';
 import { beyondTeam } from '../../../../src/modules/committee/team-exemptions.ts';
-import { configKinds } from '../../../../src/state-machine/kinds.ts';
+import * as modules from '../../../../src/modules/kinds.ts';
+import { mergeTables } from '../../../../src/schema/merge-tables.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
+
+const configKinds: ConfigKinds = mergeTables(modules, 'configChanges');
 
 interface Decision {
   /** Empty if the answer is obvious, because no team could have decided. */
