@@ -47,6 +47,7 @@ export interface EmergenciesJson {
   readonly plannedBrakes: readonly {
     /** The proposal that planned it. */
     readonly id: number;
+    readonly team?: string;
     readonly clusters: readonly string[];
     readonly scope: string;
     readonly match: readonly Scope[];
@@ -142,9 +143,9 @@ export async function emergencies(reader: ChainReader, values: State, nowMs: num
       }),
     plannedBrakes: (documentOf(state.values, PLANNED_BRAKES_KEY) ?? [])
       .filter(({ untilMs }) => nowMs < untilMs)
-      .map(({ id, clusters, match, reason, sinceMs, untilMs }) => {
+      .map(({ id, team, clusters, match, reason, sinceMs, untilMs }) => {
         const times = { from: timeOf(sinceMs), until: timeOf(untilMs), running: sinceMs <= nowMs };
-        return { id, clusters, scope: scopeText(match), match, reason, ...times };
+        return { id, ...teamField(team), clusters, scope: scopeText(match), match, reason, ...times };
       }),
     breakGlass: glasses.flatMap(({ org, ...all }) =>
       openIn(all)
