@@ -31,7 +31,7 @@ export async function reviewCommittee(
 }
 
 /** `orgs`: as they are now; none once the proposal has ended. */
-export function committeeEffects(
+function committeeEffects(
   { org: own, members }: ChangeOf<'committee-put'>,
   before: readonly string[] | undefined,
   orgs: readonly Organisation[],
