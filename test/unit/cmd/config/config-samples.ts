@@ -200,7 +200,7 @@ const SAMPLES: Samples = {
   'binding-delete': ({ chain }) => ({ cluster: CLUSTER, user: 'ann@beta', replaces: versionOf(bindingOf(chain)) }),
   'member-put': ({ chain }) => ({
     org: beta,
-    member: { ...memberOf(chain, 'eve'), roles: ['member'] },
+    member: { ...memberOf(chain, 'eve'), roles: ['member'], chat: 'U024BE7LH' },
     replaces: versionOf(memberOf(chain, 'eve')),
   }),
   'member-delete': ({ chain }) => ({ org: beta, name: 'bob', replaces: versionOf(memberOf(chain, 'bob')) }),
