@@ -35,7 +35,7 @@ import { lackedHeights, type HistoryGap, type NodeDatabase } from '../db/index.t
 import type { ClusterId, Hash, OrgId } from '../types/brand.ts';
 import type { Certificate, Member } from '../types/chain.ts';
 import type { Json } from '../types/json.ts';
-import { memberAsReader } from '../views/readers.ts';
+import { memberAsReader } from '../governance/members/readers.ts';
 import { ANYBODY, type Bodies } from '../replica/bodies.ts';
 import type { Checkpoints } from '../replica/signing/checkpoints.ts';
 import { type ClusterKeys, entitled } from '../../webhook/ledger/cluster-keys.ts';

@@ -14,7 +14,7 @@ import { CommandLines } from '../../webhook/ledger/command-lines.ts';
 import { LastBackups } from './backup-job/last-backups.ts';
 import { BodyReaders } from './readers/body-readers.ts';
 import type { NodeCore } from './core.ts';
-import { votersOnWrite } from '../views/readers.ts';
+import { votersOnWrite } from '../governance/members/readers.ts';
 
 const { sha256 } = nativeBackend;
 

@@ -27,7 +27,7 @@ import {
   VOTERS,
   votersOn,
   votersOnWrite,
-} from '../../views/readers.ts';
+} from '../../governance/members/readers.ts';
 import { readersOfUnmarked } from './unmarked-bodies.ts';
 
 /** Asks a peer for a body, which it sends only if the named member may read it there. */

@@ -13,7 +13,7 @@ import type { Policy } from '../../governance/policy.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
 import type { ClusterId, Hash } from '../../types/brand.ts';
 import type { ObjectPlace } from '../../types/change.ts';
-import { PROPOSERS, VOTERS, votersOnWrite } from '../../views/readers.ts';
+import { PROPOSERS, VOTERS, votersOnWrite } from '../../governance/members/readers.ts';
 import { payloadOf, recordAt } from '../../views/stored-leaf.ts';
 
 /** The search blocks the node, so it reads only the newest records of an object. */

@@ -4,7 +4,7 @@ import type { ObjectName } from '../drift/tracked-object.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { basisOfResult, reviewedAs } from '../../governance/basis.ts';
 import { concernsObject, editOf } from '../../governance/governed-object.ts';
-import { AUDITORS, VOTERS } from '../../views/readers.ts';
+import { AUDITORS, VOTERS } from '../../governance/members/readers.ts';
 import { retentionMs } from '../../views/retention.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
 import { changesOf, previousLeaf } from '../../ledger/audit-index.ts';

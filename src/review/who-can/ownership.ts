@@ -7,7 +7,7 @@ import { committeeIds, idOf, withStepIns } from '../../governance/teams/roster.t
 import { approversText } from '../../governance/approvers.ts';
 import type { ClusterId } from '../../types/brand.ts';
 import type { Member, Organisation, StepIn } from '../../types/chain.ts';
-import { AUDITORS, namesOfReader, votersOnWrite } from '../../views/readers.ts';
+import { AUDITORS, namesOfReader, votersOnWrite } from '../../governance/members/readers.ts';
 import type { Staff } from '../chain/staff.ts';
 import { subjectOf, type Subject } from '../cluster/rbac.ts';
 import type { People } from './facts.ts';

@@ -6,7 +6,7 @@ import { BodyReaders, MEMBERS_BODY_METHOD } from '../../../src/node/readers/body
 import { ANYBODY, Bodies, nodesOfCluster } from '../../../src/replica/bodies.ts';
 import type { OrgId, ValidatorId } from '../../../src/types/brand.ts';
 import type { Genesis } from '../../../src/types/chain.ts';
-import { memberAsReader } from '../../../src/views/readers.ts';
+import { memberAsReader } from '../../../src/governance/members/readers.ts';
 import { attested, newChain, updateRequest, type Written } from '../cmd/chain-fixtures.ts';
 import { DecidedChain, Node } from '../replica/snapshot/snapshot-fixture.ts';
 import { CLUSTER, genesisOf, ORGS, sha256, signerOf } from '../state-machine/test-chain.ts';

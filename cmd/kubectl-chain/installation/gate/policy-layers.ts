@@ -18,7 +18,7 @@ import { checkNames } from '../../configuration/policies/served-resources.ts';
 import { nameOf, namespaceOf } from '../../../../src/review/cluster/objects.ts';
 import { selects } from '../../core/prediction/mutating-webhooks.ts';
 import { pipelineWarnings, WITH_PIPELINE } from '../../../../src/review/who-can/with-pipeline.ts';
-import { committeeLayers } from './committee-layer.ts';
+import { committeeLayers } from './people/committee-layer.ts';
 import { withProblems, type Layer } from './layer.ts';
 
 /** Whether the policies protect what they seem to protect. */

@@ -102,7 +102,8 @@ describe('a quarter with every kind of event has one account', { timeout: 300_00
   test('as JSON', async () => {
     const { rows, summary } = await audited.report(...period);
     expect(rows).toMatchObject(TRUTH.map((one) => ({ ...fieldsOf(one), unresolved: one.unresolved })));
-    expect(EXCEPTIONS.filter((kind) => summary.exceptions[kind] === 0)).toEqual(['incomplete', 'data-loss']);
+    // The quarter has no teams: owners.test.ts has a step-in.
+    expect(EXCEPTIONS.filter((kind) => summary.exceptions[kind] === 0)).toEqual(['incomplete', 'data-loss', 'step-in']);
     // The quarter has no throwaway Pod, and no Helm release: ../evidence/grants.slow.test.ts has that.
     expect(Object.keys(summary.bases).filter((basis) => summary.bases[basis as RowBasis] === 0)).toEqual([
       'hook',

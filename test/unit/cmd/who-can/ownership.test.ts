@@ -1,6 +1,6 @@
 /** What `who-can`, `status` and `check` say in a company with a committee and two teams. */
 import { describe, expect, test } from 'vitest';
-import { committeeLayers } from '../../../../cmd/kubectl-chain/installation/gate/committee-layer.ts';
+import { committeeLayers } from '../../../../cmd/kubectl-chain/installation/gate/people/committee-layer.ts';
 import type { StatusJson } from '../../../../cmd/kubectl-chain/installation/status/status-json.ts';
 import { teamsOf } from '../../../../src/modules/committee/teams.ts';
 import { committedDocuments } from '../../../../src/replica/state-document.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import type { Organisation } from '../../../../src/types/chain.ts';
-import { namesOfReader, votersOnWrite } from '../../../../src/views/readers.ts';
+import { namesOfReader, votersOnWrite } from '../../../../src/governance/members/readers.ts';
 import type { TestChain } from '../../state-machine/test-chain.ts';
 import { ALPHA, decideBy, newestProposal } from './company.ts';
 import { teamOf } from './teams.ts';

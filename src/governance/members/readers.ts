@@ -1,16 +1,16 @@
 // This file names the people who may read the values in a body. A node stores these names with the body, in the same
 // list as the organisations, so they reach its replicas and backups, and outlast the policy.
 
-import { committeeOf } from '../governance/electors.ts';
-import { editOf, withoutExemptions } from '../governance/governed-object.ts';
-import { isAbout } from '../governance/match.ts';
-import type { Policy, PolicySpec } from '../governance/policy.ts';
-import { ownerOf } from '../governance/teams/owners.ts';
-import { idOf } from '../governance/teams/roster.ts';
-import type { OrgId } from '../types/brand.ts';
-import type { Member, Organisation, Team } from '../types/chain.ts';
-import type { ChangeAttributes } from '../types/change.ts';
-import { candidatePolicies } from '../governance/matching/policy-index.ts';
+import { committeeOf } from '../electors.ts';
+import { editOf, withoutExemptions } from '../governed-object.ts';
+import { isAbout } from '../match.ts';
+import type { Policy, PolicySpec } from '../policy.ts';
+import { ownerOf } from '../teams/owners.ts';
+import { idOf } from '../teams/roster.ts';
+import type { OrgId } from '../../types/brand.ts';
+import type { Member, Organisation, Team } from '../../types/chain.ts';
+import type { ChangeAttributes } from '../../types/change.ts';
+import { candidatePolicies } from '../matching/policy-index.ts';
 
 /** Auditors read every body. If they are named, the list is complete, and nobody has to look for further readers. */
 export const AUDITORS = 'reader/auditors';

@@ -1,14 +1,14 @@
 /** Whether the committee, and the teams that own namespaces, can do what the policies expect of them. */
-import { toPropose, warning, type Problem } from '../../../../src/client/problems/problem.ts';
-import { counted } from '../../../../src/codec/english.ts';
-import { committeeOf, frozenVoters, voters } from '../../../../src/governance/electors.ts';
-import { ownedNamespaces } from '../../../../src/governance/teams/owners.ts';
-import { idOf } from '../../../../src/governance/teams/roster.ts';
-import type { Staff } from '../../../../src/review/chain/staff.ts';
-import { when } from '../../../../src/review/configuration/change-review.ts';
-import { named, say } from '../../../../src/text/sentence.ts';
-import type { Organisation } from '../../../../src/types/chain.ts';
-import { withProblems, type Layer } from './layer.ts';
+import { toPropose, warning, type Problem } from '../../../../../src/client/problems/problem.ts';
+import { counted } from '../../../../../src/codec/english.ts';
+import { committeeOf, frozenVoters, voters } from '../../../../../src/governance/electors.ts';
+import { ownedNamespaces } from '../../../../../src/governance/teams/owners.ts';
+import { idOf } from '../../../../../src/governance/teams/roster.ts';
+import type { Staff } from '../../../../../src/review/chain/staff.ts';
+import { when } from '../../../../../src/review/configuration/change-review.ts';
+import { named, say } from '../../../../../src/text/sentence.ts';
+import type { Organisation } from '../../../../../src/types/chain.ts';
+import { withProblems, type Layer } from '../layer.ts';
 
 /** A change of a pipeline, or of a member of the team, needs so many of its members. */
 const TEAM_KEYS_MIN = 2;
