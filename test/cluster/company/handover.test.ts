@@ -44,6 +44,7 @@ test('P1 drift is still corrected after the handover, and CRDs need the committe
   await world.committee.approve(proposalIn(await run('propose change -f=- --yes', PRICES)), ['alice', 'bob']);
   expect(await kubectl('alice', 'apply -f=-', PRICES)).toContain('configmap/prices created');
   await decide('exemption --actor mallory --resource configmaps -n shop');
+  const since = new Date().toISOString();
   await decide('team pay --add bob,carol');
   expect(await decide('govern shop --team pay')).not.toContain('Weakenings');
 
@@ -56,4 +57,10 @@ test('P1 drift is still corrected after the handover, and CRDs need the committe
   expect(JSON.stringify(shown).match(/"policy":"[^"]*"/g)).toContain('"policy":"cluster-wide"');
   expect(JSON.stringify(shown)).not.toContain('"policy":"shop"');
   expect(await openFindings(world.committee.reader)).toEqual([]);
+
+  expect(await run('who-can shop')).toMatch(/^Owner +team pay: bob and carol$/m);
+  expect(await run('check -o=name')).not.toMatch(/layer\/(committee|teams)/);
+  const report = await run(`report --since=${since} -o=jsonl`);
+  expect(report).toContain('"level":"green"');
+  expect(report).toMatch(/"committees":\[\{"org":"acme".*"owners":\[\{"team":"pay"/);
 });
