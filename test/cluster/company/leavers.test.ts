@@ -18,7 +18,7 @@ const world = withCompany({}, async () => {
   const keys = { directory: 'directory', dave: 'member', ci: 'proposer' };
   for (const [name, role] of Object.entries(keys)) {
     const files = `--out ${at(`${name}.pem`)} --passphrase-file ${at('passphrase')}`;
-    await must('alice', `keys generate ${name} --org acme --role ${role} ${files}`);
+    await must(null, `keys generate ${name} --org acme --role ${role} ${files}`);
   }
   await decide(`-f ${at('dave.descriptor.json')} --kube-user https://login.acme.example#Dave`);
   await decide(`-f ${at('directory.descriptor.json')} -f ${at('ci.descriptor.json')}`);
@@ -30,7 +30,7 @@ afterAll(() => stopLdap());
 
 const at = (name: string): string => join(world.playground.dir, name);
 
-async function must(who: string, command: string): Promise<string> {
+async function must(who: string | null, command: string): Promise<string> {
   const { code, shown, stdout } = await world.playground.chain(who, command.split(' '));
   expect(code, `${who}$ ${command}\n${shown}`).toBe(0);
   return stdout;
