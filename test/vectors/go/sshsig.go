@@ -16,7 +16,7 @@ func sshStrings(parts ...string) (out []byte) {
 	return out
 }
 
-// isSigned verifies plain Ed25519, or an SSHSIG as in docs/reference/evidence-sshsig.md.
+// isSigned verifies plain Ed25519, or an SSHSIG as in docs/reference/evidence.md.
 func isSigned(key []byte, message string, sig []byte) bool {
 	if len(key) == ed25519.PublicKeySize {
 		if len(sig) == ed25519.SignatureSize {

@@ -30,7 +30,7 @@ const token = await startToken(newWorld().home);
 beforeAll(() => void verifier(), 300_000);
 beforeEach(() => void Object.assign(token, { messageBytesMax: 255, signatures: 0, refusals: 0 }));
 
-const manual = readFileSync(join(import.meta.dirname, '../../../../docs/reference/evidence-sshsig.md'), 'utf8');
+const manual = readFileSync(join(import.meta.dirname, '../../../../docs/reference/evidence.md'), 'utf8');
 const recipe = /```sh\n(.*?)```/s.exec(manual)?.[1] ?? 'false';
 
 function scene(options: Parameters<typeof newChain>[0] = {}) {
