@@ -5,11 +5,13 @@ import type { ChainView, Deciders } from '../../execution/execution.ts';
 import type { Person } from '../../governance/author.ts';
 import { hasCommittee } from '../../governance/electors.ts';
 import { governsObject } from '../../governance/governed-object.ts';
+import { coversPolicies } from '../../governance/requirement.ts';
 import { ownerOf } from '../../governance/teams/owners.ts';
 import { idOf, namesPeople, personOf } from '../../governance/teams/roster.ts';
 import { FINDING_OBJECTS_MAX } from '../../schema/limits.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
 import { actsForTeam } from '../committee/teams.ts';
+import type { Proposal } from '../proposals/types.ts';
 import { possibleRepairers } from './repairers.ts';
 import { findingKey } from './state-keys.ts';
 import type { Finding } from './types.ts';
@@ -25,9 +27,19 @@ export function decidersOfObjects(docs: ReadDocuments, { cluster, kind, objects,
   const governing = policies.filter(({ spec }) => objects.some((one) => governsObject(spec, { ...one, cluster })));
   const [team, ...others] = new Set(objects.map(({ namespace }) => ownerOf(policies, cluster, namespace)));
   if (others.length > 0) return 'committee';
-  if (team !== undefined) return governing.every(({ spec }) => spec.owner === team) ? governing : 'committee';
+  const isOwn = governing.length > 0 && governing.every(({ spec }) => spec.owner === team);
+  if (team !== undefined) return isOwn ? governing : 'committee';
   const isPlain = !governing.some(({ spec }) => namesPeople(spec.require));
   return isPlain && hasCommittee(organisations(docs)) ? 'everybody' : 'committee';
+}
+
+/** Whether the voters of this proposal may still decide. Owners, policies and the finding can all change during a vote. */
+export function mayStillDecide(docs: ReadDocuments, { requirements }: Proposal, deciders: Deciders): boolean {
+  if (requirements.some(({ team }) => team !== undefined))
+    return typeof deciders !== 'string' && coversPolicies(requirements, deciders);
+  return (
+    deciders === 'everybody' || requirements.some(({ committee }) => committee) || !hasCommittee(organisations(docs))
+  );
 }
 
 export function findingDeciders(x: ChainView, change: ConfigChanges['finding-ratify'], proposer: Person): Deciders {

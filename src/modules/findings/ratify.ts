@@ -8,7 +8,9 @@ import type { Execution } from '../../execution/execution.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
 import { FINDING_OBJECTS_MAX } from '../../schema/limits.ts';
-import { decidersOfObjects } from './deciders.ts';
+import { ChainError } from '../../errors/chain-error.ts';
+import { readProposal } from '../proposals/proposals.ts';
+import { decidersOfObjects, mayStillDecide } from './deciders.ts';
 import { openEpisodes, saveFinding } from './finding.ts';
 import { factsHash, factsOf } from './finding-facts.ts';
 import { acceptThrough, expectHook } from './expected-hooks.ts';
@@ -33,8 +35,13 @@ export function ratifyFinding(
   if (!isOpenFinding(finding)) throw invalidConfig(type, `${title} is ${finding.state}`);
   const facts = factsOf(finding, cluster.observers, observersNeeded(x.validators.length, cluster));
   checkReplaces(type, title, factsHash(x.chain.sha256, facts), replaces);
+  const deciders = decidersOfObjects(x.docs, finding);
+  // A trial has no proposal.
+  const voted = readProposal(x.docs, proposal);
+  if (voted !== undefined && !mayStillDecide(x.docs, voted, deciders))
+    throw new ChainError('GOVERNANCE_CONFIG_CONFLICT', { type, name: title });
   // Only the committee can accept what a finding does not list, because that may be in any namespace.
-  const acceptsOlder = decidersOfObjects(x.docs, finding) === 'committee';
+  const acceptsOlder = deciders === 'committee';
   const full = acceptsOlder ? otherFullFindings(x, cluster, finding) : [];
   const earlier = full.find((other) => other.id < id);
   if (earlier !== undefined)

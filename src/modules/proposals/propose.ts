@@ -225,7 +225,10 @@ function supersedeOrRefuse(
   if (held === undefined || release?.replaces.includes(held.proposal.id)) return;
   const { proposal: other, index } = held;
   const successor = { policies: payload.policies, inForce: activePolicies(x), helm: payload.grants?.helm };
-  if (!asksSameTeams(requirementsOf(statedPolicies(x, payload.policies)), other.requirements))
+  // One team in common is enough, or an outsider could hold a change for ever by adding the policy of their own.
+  const owners = other.requirements.filter(({ team }) => team !== undefined);
+  const stated = requirementsOf(statedPolicies(x, payload.policies));
+  if (owners.length > 0 && !owners.some((owner) => asksSameTeams(stated, [owner])))
     throw new ChainError('GOVERNANCE_PROPOSAL_EXISTS', { proposal: other.id });
   if (repeatsHelmRelease(successor, other)) return;
   if (isReplaceableBy(other, payload, held.failed)) {

@@ -91,6 +91,18 @@ test.each([
   expect(chain.proposal(chain.review(changeIn('pay', 'flux')).result.proposal ?? 0).state).toBe(state);
 });
 
+test('a team takes its change back from an outsider who proposes it again under a further policy', () => {
+  const chain = twoTeams();
+  const change = changeIn('pay', 'flux');
+  const asOutsider = { member: 'sam', policies: chain.policies().map(({ digest }) => digest) };
+  chain.propose('alpha', [change], asOutsider);
+  ballots(chain, newestProposal(chain), PAY, 'reject');
+  expect(chain.propose('alpha', [change], asOutsider)).toBe('DONE OK');
+  expect(chain.propose('alpha', [change], { member: 'ian' })).toBe('DONE OK');
+  ballots(chain, newestProposal(chain), ['ian', 'joy']);
+  expect(chain.review(change).result.decision).toBe('ADMITTED');
+});
+
 test('a namespace has one owner', () => {
   const chain = twoTeams();
   expect(decideBy(chain, FOUNDERS, owned(chain, 'pay', 'shop', 'second'))).toContain('GOVERNANCE_NAMESPACE_OWNED');

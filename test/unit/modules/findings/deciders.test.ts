@@ -6,8 +6,9 @@ import { FINDING_OBJECTS_MAX } from '../../../../src/schema/limits.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { CLUSTER, hashOf, sha256, type TestChain } from '../../state-machine/test-chain.ts';
-import { ALPHA, decideBy } from '../committee/company.ts';
-import { FOUNDERS, PAY, SHOP, twoTeams, whoDecides } from '../committee/two-teams.ts';
+import { ALPHA, decideBy, newestProposal } from '../committee/company.ts';
+import { policyOn } from '../emergency/teams-on-call.ts';
+import { ballots, FOUNDERS, owned, PAY, SHOP, twoTeams, whoDecides } from '../committee/two-teams.ts';
 import { findingAt, findingBy, found, guardAt } from './findings.ts';
 
 const EVERYBODY = ['pay', 'shop', 'committee'];
@@ -79,4 +80,16 @@ test.each([
   chain.run({ kind: 'guard-seen', node, cluster: CLUSTER, sequence: 1, hooks, throughVersion: '5' });
   expect(decideBy(chain, people, ratification(chain, places))).toBe('EXECUTED');
   expect(guardAt(chain)?.throughVersion).toBe(version);
+});
+
+test.each<[string, string, (chain: TestChain) => ConfigChange]>([
+  ['a team, once a further policy governs the object', 'shop', () => policyOn('further', 'shop')],
+  ['all voters, once a team owns the namespace', 'tools', (chain) => owned(chain, 'tools', 'pay')],
+])('a finding is no longer ratified by %s', (_who, namespace, meanwhile) => {
+  const chain = twoTeams();
+  chain.configure('alpha', [ratification(chain, [namespace])], 'sam');
+  const id = newestProposal(chain);
+  expect(decideBy(chain, FOUNDERS, meanwhile(chain))).toBe('EXECUTED');
+  expect(ballots(chain, id, SHOP)).toEqual(['OK', 'OK']);
+  expect([chain.state(id), findingAt(chain, 1)?.state]).toEqual(['FAILED', 'CONFIRMED']);
 });
