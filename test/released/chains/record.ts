@@ -2,7 +2,7 @@
 import { APP_VERSION_NEWEST, upgradeMark } from '../../../src/ledger/app-version.ts';
 import { hashOf, sha256 } from '../../unit/state-machine/test-chain.ts';
 import { FROZEN } from './frozen.ts';
-import { DAY_MS, EDGE, node, Recorder, versionOf } from './recorder.ts';
+import { DAY_MS, EDGE, node, Recorder, versionOf, type Scene } from './recorder.ts';
 import { writeRecording } from './recording.ts';
 import { ADD_ONS } from './scenes/add-ons.ts';
 import { CHANGES } from './scenes/changes.ts';
@@ -14,6 +14,7 @@ import { REASONS } from './scenes/reasons.ts';
 import { METERING } from './scenes/metering.ts';
 import { OTHER_COMPANY } from './scenes/other-company.ts';
 import { OVERSIGHT } from './scenes/oversight.ts';
+import { OWNERS } from './scenes/owners.ts';
 import { companyWithReplicas } from './scenes/replicas.ts';
 import { SAMPLES } from './scenes/samples.ts';
 import { STORE } from './scenes/store.ts';
@@ -47,8 +48,8 @@ function found(appVersion: number): Recorder {
 }
 
 /** Every scene that the rules in force allow; then so much time passes that proposals retire and documents expire. */
-function playAll(chain: Recorder, restMs = 40 * DAY_MS): void {
-  for (const { name, since, play } of SCENES) {
+function playAll(chain: Recorder, scenes: readonly Scene[], restMs = 40 * DAY_MS): void {
+  for (const { name, since, play } of scenes) {
     chain.scene = name;
     if (since <= chain.version) play(chain);
   }
@@ -77,12 +78,12 @@ function upgrade(chain: Recorder, appVersion: number): void {
 function newest(): Recorder {
   const chain = found(APP_VERSION_NEWEST - 1);
   upgrade(chain, APP_VERSION_NEWEST);
-  playAll(chain);
+  playAll(chain, SCENES);
   chain.scene = 'receipts are turned on';
   chain.must(chain.app.epoch(), null);
   const params = chain.app.params();
   chain.decide({ type: 'params-put', params: { ...params, receipts: true }, replaces: versionOf(params) });
-  playAll(chain, 401 * DAY_MS);
+  playAll(chain, [...SCENES, ...OWNERS], 401 * DAY_MS);
   return chain;
 }
 
