@@ -13,6 +13,7 @@ import { policyDigest } from '../../../../src/ledger/version-hash.ts';
 import type { Member } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { decide } from '../../modules/committee/set-changes.ts';
+import { owned } from '../../modules/committee/two-teams.ts';
 import { hashOf, sha256, signerOf, validatorOf } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, terminalOf, type World } from '../fake-terminal.ts';
 import * as samples from './config-samples.ts';
@@ -75,8 +76,8 @@ const SAID: Readonly<Record<ConfigChange['type'], readonly string[]>> = {
   'votes-required-put': ['the vote of beta needs 2 members instead of 1', '- votesRequired: 1\n+ votesRequired: 2'],
   'team-put': ['gamma/bob joins team database', 'beta/bob leaves team database'],
   'team-delete': ['remove team database', 'beta/ann leaves team database'],
-  'committee-put': ['name the committee'],
-  'step-in': ['let the committee step in for team database'],
+  'committee-put': ['name the committee', '+ committee: [ann]', 'bob leaves the committee'],
+  'step-in': ['let the committee step in for team database', '+ for: 1h', 'approve changes under policy data'],
   'params-put': ['precisionMs 500ms -> 1m', 'bodyRetentionMs: 34560000000 (400d)', '+ receipts: true'],
   'config-policy-put': ['longer voting period: 1h -> 1d', '- rule: majority', '+ delay: 1m30s'],
   'guard-put': ['https://west.example/admit', new X509Certificate(samples.AUTHORITY).fingerprint256],
@@ -90,7 +91,7 @@ const SAID: Readonly<Record<ConfigChange['type'], readonly string[]>> = {
   'replicas-put': ['run 4 replicas instead of a single node', 'replica-3.example:7000', 'add no vote'],
   tombstone: ['erase the content of record 3', 'UPDATE deployments.apps dev/web on prod by ann@alpha', '+ personal'],
   'finding-ratify': ['configmaps prod-web/smuggled: no-record', 'since resourceVersion 44 is accepted'],
-  'brake-plan': ['plan a brake', '+ length: 1h', '+ reason: the sale'],
+  'brake-plan': ['plan a brake', '+ team: web', '+ length: 1h', '+ reason: the sale'],
   'brake-end': ['no longer stops changes of everything in prod-web', '- length: 2h', '+ length: 1h'],
   'brake-set': ['the brake ends early', 'reason: bad release', '+ until: 2025-10-09T09:43:20'],
   'amendment-put': ['+ text: wrong cluster', 'record 3: UPDATE deployments.apps dev/web', '+ mistaken'],
@@ -204,6 +205,16 @@ describe.each(KINDS)('P1: a voter can read %s', (kind) => {
     }
     expect([...untried]).toEqual([]);
   });
+});
+
+test("a team's policy shows its owner, and the seat that the author may take", async () => {
+  const change = owned(made.chain, 'pay');
+  const [owner, seat] = ['team pay owns pay', 'its author and a member of team pay'];
+  const without = (field: string) =>
+    reviewed(JSON.parse(JSON.stringify(change, (key, value: unknown) => (key === field ? undefined : value))));
+  for (const words of [owner, seat]) expect(await reviewed(change)).toContain(words);
+  expect(await without('owner')).not.toContain(owner);
+  expect(await without('author')).not.toContain(seat);
 });
 
 test('a new exemption shows what it allows, and asks who can act as its user', async () => {

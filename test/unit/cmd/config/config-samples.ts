@@ -23,6 +23,8 @@ import { FakeTransport, type FakeNode } from '../../client/fake-node.ts';
 import { findingBy, found, replacesOf } from '../../modules/findings/findings.ts';
 import { firstStatement, tariffOf, voteOn } from '../../modules/metering/metered-chain.ts';
 import { of } from '../../modules/committee/set-changes.ts';
+import { team } from '../../modules/committee/teams.ts';
+import { owned } from '../../modules/committee/two-teams.ts';
 import {
   CLUSTER,
   genesisOf,
@@ -117,8 +119,8 @@ const selector: Required<Omit<Selector, 'scopes' | 'traits' | 'owners' | 'rights
   secretTypes: ['Opaque'],
 };
 
-// An owner needs a team, which the samples of the teams vote for.
-const spec: Required<Omit<PolicySpec, 'owner' | 'indirectChanges'>> & {
+// An owner rules out most of these fields, so it has a test of its own.
+const spec: Required<Omit<PolicySpec, 'owner'>> & {
   readonly require: Required<PolicySpec['require']>;
 } = {
   clusters: ['prod'],
@@ -136,6 +138,7 @@ const spec: Required<Omit<PolicySpec, 'owner' | 'indirectChanges'>> & {
     signedAuthor: true,
     reason: 'SHOP-[0-9]+',
   },
+  indirectChanges: true,
   binding: 'result',
   mode: 'warn',
   baseline: 'adopt',
@@ -155,9 +158,9 @@ type Samples = {
 };
 
 function votedTeam(chain: TestChain): ReturnType<typeof versionOf> {
-  const team = { name: 'database', members: ['beta/ann', 'beta/bob'] };
-  voteOn(chain, [{ type: 'team-put', ...team, replaces: null }]);
-  return versionOf(team);
+  const voted = { name: 'database', members: ['beta/ann', 'beta/bob'] };
+  voteOn(chain, [{ type: 'team-put', ...voted, replaces: null }]);
+  return versionOf(voted);
 }
 
 /** A change of each kind with every optional field, after what must have happened before it. The chain accepts each. */
@@ -268,8 +271,9 @@ const SAMPLES: Samples = {
     return { org: alpha, untilMs: before.untilMs - 600_000, replaces: versionOf(before) };
   },
   'brake-plan': ({ chain }) => {
+    voteOn(chain, [team(chain, 'web', 'beta/ann', 'gamma/ann', 'gamma/bob'), owned(chain, 'prod-web', 'web')]);
     const times = { fromMs: chain.nowMs + 3_600_000, untilMs: chain.nowMs + 7_200_000 };
-    return { clusters: ['prod'], match: [scope], reason: 'the sale', ...times };
+    return { clusters: ['prod'], match: [scope], team: 'web', reason: 'the sale', ...times };
   },
   'brake-end': ({ chain }) => ({ brake: planBrake(chain, 0, 7_200_000), untilMs: chain.nowMs + 3_600_000 }),
   'amendment-put': (made) => ({
