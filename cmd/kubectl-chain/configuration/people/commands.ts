@@ -8,8 +8,7 @@ export const peopleCommands: readonly CommandDefinition[] = [
     description: 'print the members, users, teams and committee of an organisation as the file for `propose people`',
     examples: [['Start to keep your people in a file', 'members export > people.yaml']],
     flags: (command) => command.option('--org <org>', 'the organisation to export (default: your own)'),
-    run: async (terminal, _words, options) =>
-      (await import('./export-people.ts')).exportPeople(terminal, options),
+    run: async (terminal, _words, options) => (await import('./export-people.ts')).exportPeople(terminal, options),
   },
   {
     usage: 'propose people',
@@ -25,7 +24,6 @@ export const peopleCommands: readonly CommandDefinition[] = [
       applyFlags(proposalFlags(command))
         .option('-f, --filename <file>', 'the file, as `members export` prints it, or - for standard input', collect)
         .option('--check', 'propose nothing: list the differences, and exit with 1 if there are any'),
-    run: async (terminal, _words, options) =>
-      (await import('./propose-people.ts')).proposePeople(terminal, options),
+    run: async (terminal, _words, options) => (await import('./propose-people.ts')).proposePeople(terminal, options),
   },
 ];
