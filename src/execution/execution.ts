@@ -41,6 +41,9 @@ export interface ChainView {
   readonly chain: Pick<Chain, 'sha256' | 'configKinds'>;
 }
 
+/** The same, for the rules that also depend on their version and on the time. */
+export type ChainMoment = ChainView & Pick<Execution, 'appVersion' | 'timeMs'>;
+
 /** The rules of one type of configuration change. No rule has a default: each is a decision. */
 export interface ConfigKind<C> {
   /** As in `Kind`. */

@@ -104,7 +104,7 @@ describe('the installation', () => {
   step('carol', 'kubectl chain trust add production --genesis production.invitation.json', /chain\/production trusted/);
   step('carol', 'kubectl chain trust list', /production +[0-9a-f]{8}/);
   step('bob', 'kubectl auth can-i create configmaps -n default', /^no/, REFUSED);
-  step('bob', 'kubectl chain whoami', /acme.*bob/s);
+  step('bob', 'kubectl chain whoami', /^bob +member/m);
   step('bob', 'kubectl chain keys token', /^[\w-]{400,}\nThis token can read the log/m);
   step('bob', 'kubectl chain status --wait-for healthy', /production governs shop/);
   step('alice', 'kubectl chain check', /things need action:\s+! replicas/);

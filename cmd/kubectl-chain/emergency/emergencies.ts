@@ -7,7 +7,7 @@ import {
   incidentSentence,
   plannedBrakeSentence,
 } from '../../../src/client/sentences/without-votes.ts';
-import { namingOf, type Naming } from '../../../src/client/sentences/naming.ts';
+import { withoutOrg, namingOf, type Naming } from '../../../src/client/sentences/naming.ts';
 import { timeOf } from '../../../src/client/time-text.ts';
 import { shellWord } from '../../../src/errors/shell-word.ts';
 import { KEY } from '../../../src/execution/state-keys.ts';
@@ -261,7 +261,8 @@ export function emergencyLines(
   return [
     ...brakes.map((brake) => {
       const { org, member } = brake;
-      const whose = brakes.filter((one) => one.org === org).length > 1 ? shellWord(`${org}/${member}`) : org;
+      const namesMember = !n.namesOrgs || brakes.filter((one) => one.org === org).length > 1;
+      const whose = namesMember ? shellWord(withoutOrg(`${org}/${member}`, viewer.orgs)) : org;
       const release = offer(viewer, proposersIn(viewer.orgs), `kubectl chain propose brake --release ${whose}`);
       return say`BRAKE: ${brakeSentence(brake, n)}; to release it: ${release}`;
     }),

@@ -9,6 +9,7 @@ import { printOutcome } from '../core/output/outcome.ts';
 import { confirm } from '../core/terminal/confirm.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 import { usageError } from '../../../src/errors/usage-error.ts';
+import { withoutOrg } from '../../../src/client/sentences/naming.ts';
 
 /** Makes a stolen key worthless at once: that of the signer, or that of a colleague if the signer is an operator. */
 export async function freezeKey(terminal: Terminal, word: string | undefined, options: SigningOptions): Promise<void> {
@@ -18,7 +19,8 @@ export async function freezeKey(terminal: Terminal, word: string | undefined, op
     const who = word?.startsWith(`${org}/`) ? word.slice(org.length + 1) : (word ?? member.name);
     if (who.includes('/')) throw usageError(`${who}: you can only freeze keys of your organisation, ${org}`);
     const owner = `${org}/${who}`;
-    const own = (await organisations(session)).find(({ name }) => name === org);
+    const orgs = await organisations(session);
+    const own = orgs.find(({ name }) => name === org);
     const found = own?.members.find(({ name }) => name === who);
     if (found === undefined) throw new ChainError('CLI_NOT_FOUND', { what: `member/${owner}` });
     const isSecondWord = own?.freezes?.some((freeze) => freeze.member === who && freeze.by !== member.name) === true;
@@ -31,7 +33,7 @@ export async function freezeKey(terminal: Terminal, word: string | undefined, op
     await printOutcome(terminal, options, `key/${owner}`, 'frozen', { org, member: who, record: index });
     await followVotes(session);
     terminal.stderr(
-      `To continue, ${who} needs a new key, on a clean machine: kubectl chain join INVITATION --me ${owner}\n` +
+      `To continue, ${who} needs a new key, on a clean machine: kubectl chain join INVITATION --me ${withoutOrg(owner, orgs)}\n` +
         'Another member then proposes the new key: kubectl chain propose member -f DESCRIPTOR --apply\n',
     );
   });

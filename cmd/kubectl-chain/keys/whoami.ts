@@ -5,13 +5,13 @@ import { userBindings } from '../../../src/review/chain/state-documents.ts';
 import { currentUser } from '../core/cluster/current-user.ts';
 import { userNameNote, userNameWarning } from '../../../src/review/cluster/user-names.ts';
 import type { KeyOptions, ListOptions } from '../core/output/options.ts';
-import { isTable, printOne, type View } from '../core/output/print.ts';
+import { isForPerson, isTable, printOne, type View } from '../core/output/print.ts';
 import { orUndefined } from '../../../src/errors/or-undefined.ts';
 import { shellWord } from '../../../src/errors/shell-word.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 import { command, say, type Text } from '../../../src/text/sentence.ts';
 import { hanging } from '../../../src/text/terminal.ts';
-import { tell } from '../core/terminal/tell.ts';
+import { plainly, tell } from '../core/terminal/tell.ts';
 
 interface IdentityJson {
   readonly chain: string;
@@ -24,23 +24,24 @@ interface IdentityJson {
   readonly frozen: boolean;
 }
 
-const view: View<IdentityJson> = {
+const view = (nameOf: (id: string) => string): View<IdentityJson> => ({
   kind: 'Identity',
   name: ({ org, member }) => `member/${org}/${member}`,
   columns: [
-    { header: 'MEMBER', cell: ({ org, member }) => `${org}/${member}` },
+    { header: 'MEMBER', cell: ({ org, member }) => nameOf(`${org}/${member}`) },
     { header: 'ROLES', cell: ({ roles }) => roles.join(',') },
     { header: 'CHAIN', cell: ({ chain }) => chain },
     { header: 'KEY', cell: ({ keyId, frozen }) => `${keyId.slice(0, 16)}${frozen ? ' (frozen)' : ''}` },
     { header: 'SOURCE', cell: ({ source }) => source },
   ],
-};
+});
 
 export function whoami(terminal: Terminal, options: KeyOptions & ListOptions): Promise<void> {
   return withSession(terminal, options, async (session) => {
     const identity = await identityOf(session, options);
     const { org, member, key } = identity;
-    await printOne(terminal, options, view, {
+    const nameOf = (id: string): string => (isForPerson(terminal, options) ? plainly(terminal, id) : id);
+    await printOne(terminal, options, view(nameOf), {
       chain: session.chain.name,
       org,
       member: member.name,
@@ -64,7 +65,7 @@ async function userWarnings(session: Session, { org, member }: Identity): Promis
   if (user === undefined) return lines('warning: ', mapped.map(userNameWarning));
   if (mapped.includes(user))
     return [...lines('warning: ', mapped.map(userNameWarning)), ...lines('note: ', [userNameNote(user)])];
-  const who = `${org}/${member.name}`;
+  const who = plainly(session.terminal, `${org}/${member.name}`);
   const warning = userNameWarning(user);
   const canMap = warning === undefined && !bindings.some((one) => one.user === user);
   const mapping = command(`kubectl chain propose binding --kube-user ${shellWord(user)} --member ${who}`);

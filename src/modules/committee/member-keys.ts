@@ -12,7 +12,7 @@ import { votingOrgsMin, canVoteNow } from '../../governance/electors.ts';
 import { memberOf, metaOf, organisation, organisations } from '../../execution/active-config.ts';
 import { versionAt } from '../../execution/config-refusal.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
-import type { Execution } from '../../execution/execution.ts';
+import type { ChainMoment, Execution } from '../../execution/execution.ts';
 import { formerKeysKey, type FormerKeys } from './state-keys.ts';
 import { removesFromTeam, shrinksTeam } from './teams.ts';
 
@@ -34,7 +34,7 @@ function formerKeys(docs: ReadDocuments, org: OrgId, name: string): FormerKeys {
 }
 
 /** From app version 7 on, also those that have no power any more. */
-function identifyingKeys(x: Execution, org: OrgId, name: string): FormerKeys['keys'] {
+function identifyingKeys(x: ChainMoment, org: OrgId, name: string): FormerKeys['keys'] {
   if (x.appVersion < SINCE_VERSION.signedAuthors) return formerKeys(x.docs, org, name).keys;
   const keys = x.docs.get(formerKeysKey(org, name))?.keys ?? [];
   return keys.filter(({ untilMs }) => x.timeMs < untilMs + FORMER_KEY_IDENTIFIES_MS);
@@ -78,7 +78,7 @@ export function freezingKey(docs: ReadDocuments, { org, member, who, key }: KeyF
  * the vote. Before app version 7 this holds only for replaced keys, and not in a vote on its roles.
  */
 export function votedVersion(
-  x: Execution,
+  x: ChainMoment,
   org: OrgId,
   before: Member,
   next: Member | null,
@@ -95,7 +95,7 @@ export function votedVersion(
 }
 
 /** Whether the vote leaves the key as its voters saw it. Then the member keeps the key that it has by now, frozen or not. */
-export function isAboutRoles(x: Execution, before: Member, { org, member, replaces }: MemberPut): boolean {
+export function isAboutRoles(x: ChainMoment, before: Member, { org, member, replaces }: MemberPut): boolean {
   if (x.appVersion < SINCE_VERSION.signedAuthors) return before.key === member.key;
   return votedVersion(x, org, before, member, replaces).key === member.key;
 }

@@ -1,7 +1,7 @@
 /** A vote about one member, which that member cannot obstruct. From app version 9 on. */
 import { canonicalText } from '../../codec/index.ts';
 import { organisation, organisations } from '../../execution/active-config.ts';
-import type { Execution } from '../../execution/execution.ts';
+import type { ChainMoment, Execution } from '../../execution/execution.ts';
 import { orgKey } from '../../execution/state-keys.ts';
 import { isSamePerson, type Person } from '../../governance/author.ts';
 import { committeeOf } from '../../governance/electors.ts';
@@ -30,7 +30,7 @@ const ABOUT_PEOPLE: readonly ConfigChange['type'][] = [
 ];
 
 /** The only member whom these changes remove or demote; if they demote nobody, the only one who gets another key, or whose key is thawed. */
-export function subjectOfChanges(x: Execution, config: readonly ConfigChange[]): Person | undefined {
+export function subjectOfChanges(x: ChainMoment, config: readonly ConfigChange[]): Person | undefined {
   if (x.appVersion < SINCE_VERSION.recusal || !config.every(({ type }) => ABOUT_PEOPLE.includes(type)))
     return undefined;
   const [demoted, rekeyed]: [Person[], Person[]] = [[], []];
@@ -53,14 +53,14 @@ export function subjectOfChanges(x: Execution, config: readonly ConfigChange[]):
 }
 
 /** Those who lose their seat in the committee. */
-function unseated(x: Execution, { org, members }: ConfigChanges['committee-put']): readonly Person[] {
+function unseated(x: ChainMoment, { org, members }: ConfigChanges['committee-put']): readonly Person[] {
   const before = organisation(x.docs, org);
   const names = before === undefined ? [] : committeeOf(before).map(({ name }) => name);
   return names.filter((name) => !members.includes(name)).map((member) => ({ org, member }));
 }
 
 /** What the requirement of these changes says about their subject. His approval counts only where his colleagues are too few. */
-export function subjectTerms(x: Execution, config: readonly ConfigChange[]): Pick<Requirement, 'about' | 'recused'> {
+export function subjectTerms(x: ChainMoment, config: readonly ConfigChange[]): Pick<Requirement, 'about' | 'recused'> {
   const subject = subjectOfChanges(x, config);
   const org = subject && organisation(x.docs, subject.org);
   if (subject === undefined || org === undefined) return {};

@@ -197,7 +197,11 @@ export async function proposeExemptions(
   const aside = { ...session, terminal: { ...terminal, stdout: terminal.stderr } };
   try {
     const id = await (options.apply === true
-      ? submitConfig(aside, identity, config, { ...options, offersVote: false }, ', and add your vote if it counts')
+      ? submitConfig(aside, identity, config, {
+          ...options,
+          offersVote: false,
+          voteClause: ', and add your vote if it counts',
+        })
       : submitConfig(aside, identity, config, options));
     return id === undefined ? [] : [{ id, changes: 0, isNew: true }];
   } catch (error) {

@@ -40,9 +40,9 @@ async function proposeAndVote(
   config: readonly ConfigChange[],
   options: ConfigOptions,
 ): Promise<number> {
-  const asked = { ...options, offersVote: false } as const;
+  const asked = { ...options, offersVote: false, voteClause: ', and add your vote' } as const;
   const earlier = await liveProposalWith(session.reader, config);
-  const id = earlier?.id ?? ((await submitConfig(session, identity, config, asked, ', and add your vote')) as number);
+  const id = earlier?.id ?? ((await submitConfig(session, identity, config, asked)) as number);
   const holder = { id, isNew: earlier === undefined, changes: earlier?.changeCount ?? 0 };
   const { toSign, unseen } = await proposalsToSign(session, identity, [holder], options.full === true);
   if (unseen.length > 0) {

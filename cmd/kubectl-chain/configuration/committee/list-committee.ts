@@ -11,7 +11,7 @@ import { organisations } from '../../../../src/review/chain/state-documents.ts';
 import { withReadSession } from '../../core/chain/session.ts';
 import { documentOf, documentsBy } from '../../../../src/review/chain/state-documents.ts';
 import type { ListOptions } from '../../core/output/options.ts';
-import { isTable, printList, type View } from '../../core/output/print.ts';
+import { isForPerson, isTable, printList, type View } from '../../core/output/print.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { listTeams } from '../teams/list-teams.ts';
 
@@ -67,7 +67,9 @@ export async function members(terminal: Terminal, options: ListOptions & { reado
         teams: teams.filter((team) => team.members.includes(idOf({ org, member: name }))).map((team) => team.name),
       })),
     );
-    await printList(terminal, options, memberView, found);
+    const omitsOrg = orgs.length === 1 && isForPerson(terminal, options);
+    const columns = memberView.columns.filter(({ header }) => !omitsOrg || header !== 'ORG');
+    await printList(terminal, options, { ...memberView, columns }, found);
   });
 }
 

@@ -10,7 +10,7 @@ import { withReadSession } from '../../core/chain/session.ts';
 import { readTeams } from '../../../../src/review/chain/staff.ts';
 import { listedDocuments, organisations } from '../../../../src/review/chain/state-documents.ts';
 import type { ListOptions } from '../../core/output/options.ts';
-import { isTable, printList, printOne, withoutKind, type View } from '../../core/output/print.ts';
+import { isForPerson, isTable, printList, printOne, withoutKind, type View } from '../../core/output/print.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { baselineStatus } from '../../../../src/review/configuration/policies/baseline-notes.ts';
 import { fewestApprovals } from '../../../../src/governance/approvers.ts';
@@ -88,8 +88,7 @@ export async function policies(terminal: Terminal, name: string | undefined, opt
     const found = name === undefined ? all : all.filter((policy) => policy.name === withoutKind(name, 'policy'));
     const staff = { orgs: await organisations({ reader }), teams: await readTeams({ reader }), policies: found };
     for (const warning of [...conditionWarnings(found), ...pipelineWarnings(staff)]) warn(terminal, say`${warning}`);
-    const isForPerson = terminal.isStdoutTerminal && options.output === undefined && options.headers !== false;
-    const usual = isForPerson ? viewForPeople(staff.orgs) : policyView;
+    const usual = isForPerson(terminal, options) ? viewForPeople(staff.orgs) : policyView;
     const filled = [reasonColumn, ownerColumn].filter(({ cell }) => found.some((policy) => cell(policy) !== ''));
     const view = { ...usual, columns: [...usual.columns, ...filled] };
     if (name === undefined) return printList(terminal, options, view, found);

@@ -1,12 +1,13 @@
 import type { Team } from '../../../../src/types/chain.ts';
 import { withReadSession } from '../../core/chain/session.ts';
 import type { ListOptions } from '../../core/output/options.ts';
-import { printList, type View } from '../../core/output/print.ts';
+import { isForPerson, printList, type View } from '../../core/output/print.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { frozenVoters } from '../../../../src/governance/electors.ts';
 import { idOf } from '../../../../src/governance/teams/roster.ts';
 import { readStaff } from '../../../../src/review/chain/staff.ts';
 import { policiesNaming } from '../../../../src/review/configuration/committee/staff.ts';
+import { withoutOrg } from '../../../../src/client/sentences/naming.ts';
 
 interface TeamJson extends Team {
   /** Those of `members` who cannot vote until their key is replaced. */
@@ -14,18 +15,19 @@ interface TeamJson extends Team {
   readonly policies: readonly string[];
 }
 
-const teamView: View<TeamJson> = {
+const teamView = (nameOf: (id: string) => string): View<TeamJson> => ({
   kind: 'Team',
   name: ({ name }) => `team/${name}`,
   columns: [
     { header: 'NAME', cell: ({ name }) => name },
     {
       header: 'MEMBERS',
-      cell: ({ members, frozen }) => members.map((id) => (frozen.includes(id) ? `${id} (frozen)` : id)).join(','),
+      cell: ({ members, frozen }) =>
+        members.map((id) => `${nameOf(id)}${frozen.includes(id) ? ' (frozen)' : ''}`).join(','),
     },
     { header: 'POLICIES', cell: ({ policies }) => policies.join(',') },
   ],
-};
+});
 
 export async function listTeams(terminal: Terminal, options: ListOptions): Promise<void> {
   await withReadSession(terminal, options, async (session) => {
@@ -37,6 +39,7 @@ export async function listTeams(terminal: Terminal, options: ListOptions): Promi
       frozen: members.filter((id) => frozen.includes(id)),
       policies: policiesNaming(policies, name).map((policy) => policy.name),
     }));
-    await printList(terminal, options, teamView, found);
+    const nameOf = (id: string): string => (isForPerson(terminal, options) ? withoutOrg(id, orgs) : id);
+    await printList(terminal, options, teamView(nameOf), found);
   });
 }

@@ -36,6 +36,8 @@ export interface ConfigOptions extends FileOptions, PagerOptions {
   readonly full?: boolean;
   /** False if the command has steps that must come before the deciding vote. */
   readonly offersVote?: false;
+  /** How the question announces the vote that such a command adds itself. Left out if that vote cannot count. */
+  readonly voteClause?: string;
 }
 
 /** All changes of one proposal are executed together or not at all. */
@@ -63,7 +65,7 @@ export async function submitConfig(
   const review = await buildReview(sourcesOf(session, identity), { config }, { isFull: options.full });
   await printPaged(terminal, options, 'stderr', paintDiff(terminal, reviewLines(review)));
   const { notes, mayCount } = await evaluateOnState(session.reader, (docs) =>
-    whoDecides(docs, config, signerOf(identity)),
+    whoDecides(docs, config, signerOf(identity), terminal.nowMs()),
   );
   tell(terminal, ...noteLines(review, terminal.rows), ...notes);
   const { org, member } = identity;
@@ -79,7 +81,8 @@ export async function submitConfig(
   }
   const widenings = await wideningsOf(session, config);
   const widens = widenings.length > 0 && config.some(({ type }) => type === 'policy-put');
-  const question = `propose ${what} as ${signerName(identity)}${also}${widens ? ', and extend the gate to it' : ''}`;
+  const vote = mayCount ? (options.voteClause ?? '') : '';
+  const question = `propose ${what} as ${signerName(identity)}${vote}${also}${widens ? ', and extend the gate to it' : ''}`;
   const offersVote = options.offersVote !== false;
   if (!offersVote) await confirm(terminal, options, question);
   const wish = offersVote ? await confirmWithVote(terminal, options, identity, question, mayCount) : 'no';

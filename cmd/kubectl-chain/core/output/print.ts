@@ -70,6 +70,10 @@ export function isTable(options: OutputOptions): boolean {
   return kind === 'table' || kind === 'wide';
 }
 
+/** True if a person reads the output, who asked for no format. Only then may it differ from the table that scripts know. */
+export const isForPerson = (terminal: Pick<Terminal, 'isStdoutTerminal'>, options: OutputOptions): boolean =>
+  terminal.isStdoutTerminal && options.output === undefined && options.headers !== false;
+
 /** False for the formats of `printDocument`. */
 export const hasRows = ({ kind }: Format): boolean => kind !== 'json' && kind !== 'yaml' && kind !== 'jsonpath';
 

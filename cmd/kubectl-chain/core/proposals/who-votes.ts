@@ -8,7 +8,7 @@ import { electorsOf, thresholdsOf } from '../../../../src/governance/electors.ts
 import { subjectOf } from '../../../../src/governance/members/recusal.ts';
 import { requirementsOf } from '../../../../src/governance/requirement.ts';
 import { idOf, rosterOf } from '../../../../src/governance/teams/roster.ts';
-import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import type { Proposal, Requirement } from '../../../../src/modules/proposals/types.ts';
 import { organisations } from '../../../../src/review/chain/state-documents.ts';
 import { describeProposal } from '../../../../src/review/proposal/proposal-json.ts';
 import {
@@ -18,7 +18,7 @@ import {
   type LoadedProposal,
 } from '../../../../src/review/proposal/proposal.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
-import type { MemberRole } from '../../../../src/types/chain.ts';
+import type { MemberRole, Organisation, Team } from '../../../../src/types/chain.ts';
 import { knownOrganisations, signerOf, type Signing } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
 import { descriptorOf, descriptorOfKey, keyFileOf } from '../chain/signing-key.ts';
@@ -99,12 +99,21 @@ export async function tellWhoVotes({ reader, terminal }: Session, signer: Signin
     tell(terminal, `note: some open proposals are decided without you, by ${someOf([...new Set(deciders)])}`);
 }
 
-/** Whether the ballot of the member who proposes changes under the policies with these digests can count. Between companies, the opened proposal decides. */
+/** Whether the ballot of the member who proposes changes under the policies with these digests can count. */
 export async function authorMayVote(session: Session, signer: Signing, digests: readonly Hash[]): Promise<boolean> {
   const orgs = await organisations(session);
-  if (orgs.length > 1) return true;
   const policies = (await policiesInForce(session)).filter(({ digest }) => digests.includes(digest));
-  const [person, electors, requirements] = [signerOf(signer), electorsOf(orgs), requirementsOf(policies)];
+  return mayVoteAsAuthor(orgs, await readTeams(session), requirementsOf(policies), signerOf(signer));
+}
+
+/** The same for these requirements. Between companies, the opened proposal decides. */
+export function mayVoteAsAuthor(
+  orgs: readonly Organisation[],
+  teams: readonly Team[],
+  requirements: readonly Requirement[],
+  person: Person,
+): boolean {
+  const electors = electorsOf(orgs);
   const draft = {
     origin: 'propose',
     requester: { user: idOf(person), ...person },
@@ -112,7 +121,7 @@ export async function authorMayVote(session: Session, signer: Signing, digests: 
     electors,
     thresholds: thresholdsOf(orgs, electors),
     requirements,
-    roster: rosterOf(requirements, orgs, await readTeams(session), person),
+    roster: rosterOf(requirements, orgs, teams, person),
   } as const;
-  return mayVote(draft, person);
+  return orgs.length > 1 || mayVote(draft, person);
 }

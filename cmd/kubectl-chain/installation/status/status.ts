@@ -9,7 +9,7 @@ import { durationOption, openSession, type Session } from '../../core/chain/sess
 import { emergencyLines, plannedBrakeLines, ticketLines } from '../../emergency/emergencies.ts';
 import { humanDuration } from '../../../../src/text/durations.ts';
 import type { ListOptions } from '../../core/output/options.ts';
-import { isTable, printList, printOne, type Column, type View } from '../../core/output/print.ts';
+import { isForPerson, isTable, printList, printOne, type Column, type View } from '../../core/output/print.ts';
 import { releaseView } from '../../optional/releases/releases.ts';
 import { checkHealth, type Health } from './chain-health.ts';
 import type { StatusJson } from './status-json.ts';
@@ -78,7 +78,7 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
   const timeoutMs = durationOption('--timeout', options.timeout, TIMEOUT_DEFAULT_MS);
   const deadline = terminal.nowMs() + timeoutMs;
   const mayWait = (): boolean => options.waitFor !== undefined && terminal.nowMs() < deadline;
-  const isForPerson = terminal.isStdoutTerminal && options.output === undefined && options.headers !== false;
+  const isSummary = isForPerson(terminal, options);
   const check = async () => {
     // A new session each time: a node that lied or was unreachable before may have recovered.
     const session = await openSession(terminal, options);
@@ -88,7 +88,7 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
         if (mayWait() && (!found.healthy || isSettling)) return undefined;
         const file = lastVerifiedFile(session.home, session.chain.genesisHash);
         if (found.height !== null) await storeLastVerified(session.reader, file, terminal.nowMs());
-        if (isForPerson) return { health, governance: await readGovernance(session) };
+        if (isSummary) return { health, governance: await readGovernance(session) };
         // A table does not fail for want of its remedies, and reads nothing more if it has none.
         const governance =
           isTable(options) && hasRemedies(health) ? await readGovernance(session).catch(orUndefined) : undefined;
@@ -99,7 +99,7 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
         if (isUnavailable(error) && mayWait()) return undefined;
         if (isChainError(error, 'CLIENT_UNREACHABLE')) {
           const [gate, nodes] = [await knownGate(session), await knownNodes(session)];
-          if (isForPerson && nodes?.validators.length === 1) {
+          if (isSummary && nodes?.validators.length === 1) {
             terminal.stderr(await soleNodeDown(session, gate, nodes));
             throw new ChainError(error.code, { ...error.payload, remedy: SEE_ABOVE }, { cause: error });
           }
@@ -115,14 +115,14 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
   return poll(terminal, WATCH_EVERY_MS, async () => {
     const { session, health, governance } = await poll(terminal, POLL_EVERY_MS, check);
     const { found } = health;
-    const lines = isTable(options) ? [...remedyLines(health), ...(isForPerson ? STANDING_REMEDIES : [])] : [];
+    const lines = isTable(options) ? [...remedyLines(health), ...(isSummary ? STANDING_REMEDIES : [])] : [];
     const fit = await remedyFitter(lines, {
       kube: kubeOf(session),
       namespace: namespaceOfNodes((await knownNodes(session)) ?? { validators: [], clusters: [] }),
       governance,
       isDown: found.health === 'unavailable' && found.store === undefined,
     });
-    await (isForPerson && governance
+    await (isSummary && governance
       ? printSummary(terminal, summary(health, governance, fit, terminal.nowMs()), found)
       : printForPrograms(terminal, options, health, governance, fit));
     if (isTable(options) && found.health === 'unavailable') terminal.stderr(await outageAdvice(session, found));

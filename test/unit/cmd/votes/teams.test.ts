@@ -12,10 +12,11 @@ import { FOUNDERS, twoTeams } from '../../modules/committee/two-teams.ts';
 import { signerOf } from '../../state-machine/test-chain.ts';
 import { attested, deployment, keys, updateRequest } from '../chain-fixtures.ts';
 import { canonicalisesForMembers, clusterOf } from '../fake-cluster.ts';
-import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
+import { cleanUp, keyFile, newWorld, pin, terminalOf } from '../fake-terminal.ts';
 import { BRAKES_KEY } from '../../../../src/modules/emergency/state-keys.ts';
 import { refusedAnswer } from '../../../../webhook/refusal/answer.ts';
 import { stateDocument } from '../../../../src/replica/state-document.ts';
+import { main } from '../../../../cmd/kubectl-chain/main.ts';
 
 cleanUp();
 
@@ -109,6 +110,33 @@ test('only the committee is offered a vote on the configuration, and a bare name
   expect(chain.proposal(4).config).toMatchObject([{ binding: { org: 'alpha', member: 'sam' } }]);
   expect((await as('ann', 'propose binding --kube-user sue2 --member sue', 'y')).err).toContain('and add your vote');
   expect(chain.proposal(newestProposal(chain)).votes).toMatchObject([{ member: 'ann' }]);
+});
+
+test('a member of the committee is offered no vote on her own removal, with or without --apply', async () => {
+  for (const flags of ['', ' --apply']) {
+    const asked = async (name: string) => (await begin().as(name, `propose member --delete cat${flags}`, 'n')).err;
+    expect(await asked('ann')).toContain('as ann, and add your vote');
+    expect(await asked('cat')).toContain('as cat? [y/N]');
+  }
+});
+
+test('on a terminal, members, whoami and status do not name the company, but a pipe still gets it', async () => {
+  const { as, world } = begin();
+  const onTerminal = async (line: string): Promise<string> => {
+    const written = { out: '', err: '' };
+    await main({ ...terminalOf(world, written), isStdoutTerminal: true }, line.split(' '));
+    return written.out;
+  };
+  world.env['KUBECTL_CHAIN_KEY'] = keyFile(world, 'ann of alpha');
+  expect(await onTerminal('members')).toMatch(/^NAME .*\nann /);
+  expect(await onTerminal('members --teams')).toMatch(/\npay +ian,joy,kim /);
+  expect(await onTerminal('whoami')).toMatch(/^MEMBER .*\nann /);
+  expect((await world.run('members')).out).toMatch(/^ORG .*\nalpha +ann /);
+  expect((await world.run('members', '--teams')).out).toContain('alpha/ian,alpha/joy,alpha/kim');
+  expect((await as('ann', 'whoami')).out).toContain('\nalpha/ann ');
+  await as('ann', 'brake -n pay --reason odd --yes');
+  expect(await onTerminal('status')).toContain('propose brake --release ann\n');
+  expect((await as('joy', 'keys freeze --yes')).err).toContain('join INVITATION --me joy\n');
 });
 
 test('the author of a change is offered a vote only if it can count', async () => {

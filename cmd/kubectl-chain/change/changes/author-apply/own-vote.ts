@@ -1,6 +1,6 @@
-import { isSamePerson, countsOnlySignatures } from '../../../../../src/governance/author.ts';
+import { isSamePerson, countsOnlySignatures, mayVote } from '../../../../../src/governance/author.ts';
 import { idOf } from '../../../../../src/governance/teams/roster.ts';
-import { signAndSubmit, type Identity } from '../../../core/chain/identity.ts';
+import { signAndSubmit, signerOf, type Identity } from '../../../core/chain/identity.ts';
 import type { Session } from '../../../core/chain/session.ts';
 import { ballotOf, isTooLate } from '../../../core/proposals/ballot.ts';
 import { describeProposal } from '../../../../../src/review/proposal/proposal-json.ts';
@@ -40,6 +40,11 @@ export async function proposalsToSign(
       );
   }
   return { toSign: [...unseen, ...created], unseen };
+}
+
+export function mayVoteAfterClaim(proposal: Terms['proposal'], identity: Identity): boolean {
+  const me = signerOf(identity);
+  return mayVote({ ...proposal, claims: [...proposal.claims, { ...me, sequence: 0 }] }, me);
 }
 
 /** The claim comes first, because it may exclude the author from the vote. */

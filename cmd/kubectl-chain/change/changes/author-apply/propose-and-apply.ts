@@ -21,7 +21,7 @@ import { proposerOf } from '../change-counter.ts';
 import { announceMigrations, migrateInAdvance } from '../migrate-in-advance.ts';
 import { proposeTogether, type ProposeOptions } from '../propose-requests.ts';
 import { awaitApproval, checkAppliers } from './await-approval.ts';
-import { proposalsToSign, signAsAuthor } from './own-vote.ts';
+import { mayVoteAfterClaim, proposalsToSign, signAsAuthor } from './own-vote.ts';
 import { reportingRefusals } from './refusals.ts';
 import { applyApproved, type Target } from './send.ts';
 import { withReasonBeforePassphrase } from '../../../core/proposals/required-reason.ts';
@@ -106,11 +106,10 @@ async function proposeAndApply(given: readonly Target[], options: ApplyOptions):
   const { toSign, unseen } = await proposalsToSign(session, identity, holders, options.full === true);
   if (unseen.length > 0) {
     await showReviews(terminal, unseen, options);
-    await confirm(
-      terminal,
-      options,
-      `sign this as its author ${signerName(identity)}, add your vote if it counts, and apply once approved`,
-    );
+    const vote = unseen.some(({ proposal }) => mayVoteAfterClaim(proposal, identity))
+      ? 'add your vote if it counts, '
+      : '';
+    await confirm(terminal, options, `sign this as its author ${signerName(identity)}, ${vote}and apply once approved`);
   } else if (ids.length > 0 && !holders.some(({ isNew }) => isNew))
     await confirm(terminal, options, `apply your changes in ${names.join(', ')} once approved`);
   for (const terms of toSign) await signAsAuthor(session, identity, terms, options);
