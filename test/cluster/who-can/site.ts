@@ -119,8 +119,8 @@ export async function loosenPolicy({ playground, committee }: World): Promise<vo
   const accounts = EXEMPT_ACCOUNTS.map((account) => `--serviceaccount=${account}`);
   const proposed = await playground.chain('alice', ['propose', 'exemption', ...accounts, '--namespace=shop', '--yes']);
   await committee.approve(proposalIn(proposed.stdout + proposed.stderr), ['bob', 'carol'], 'EXECUTED');
-  const { stdout } = await playground.chain(null, ['policies', '--output=json']);
-  const [{ name, spec }] = (JSON.parse(stdout) as { items: [Policy] }).items;
+  const { stdout } = await playground.chain(null, ['policies', 'shop', '--output=json']);
+  const { name, spec } = JSON.parse(stdout) as Policy;
   const hole = { namespaces: ['shop'], resources: [{ group: '', resource: 'resourcequotas' }] };
   await committee.enforce(name, { ...spec, exclude: [...spec.exclude, hole, deployerEntry('shop', 'releaser')] });
 }
