@@ -30,6 +30,7 @@ const commands = [
   'install --hook=hook-0=https://192.0.2.1/admit --webhook-ca=HOME/ca.crt --guard --static-guard=HOME/guard.yaml',
   'keys freeze',
   'keys rotate --passphrase-file=HOME/passphrase',
+  'members sync -f=HOME/logins.txt',
   'notarise HOME/ca.crt',
   'propose access -n=prod-web --reason=INC-7',
   'propose again 3',
@@ -141,6 +142,7 @@ for (const [name, content] of Object.entries({
   'chain/trial/trial/context': '',
   'ca.crt': '-----BEGIN CERTIFICATE-----\nQUJD\n-----END CERTIFICATE-----\n',
   'guard.yaml': 'in force\n',
+  'logins.txt': 'ann@alpha\n',
   passphrase: 'secret\n',
   'params.yaml': 'apiVersion: kubectl-chain.dev/v1alpha1\nkind: ChainParams\nspec: {precisionMs: 700}\n',
 }))
