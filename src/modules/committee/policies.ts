@@ -51,7 +51,7 @@ export function putPolicy(
   checkPolicyName(name);
   const before = x.docs.get(policyKey(name));
   // Two open proposals that govern different namespaces may both bring the same policy `cluster-wide`.
-  if (x.appVersion >= SINCE_VERSION.teams && before && replaces !== before.digest && isSame(x, before, rawSpec)) return;
+  if (before?.spec.require.committee && replaces !== before.digest && isSame(x, before, rawSpec)) return;
   checkReplaces('policy-put', name, before?.digest, replaces);
   const spec = parsePolicySpec(rawSpec, x.appVersion);
   if (x.appVersion >= SINCE_VERSION.typedConditions) checkCondition(spec.when, x.appVersion);

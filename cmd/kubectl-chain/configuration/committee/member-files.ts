@@ -23,6 +23,7 @@ const printedSchema = z.strictObject({
   key: z.string(),
   keyId: z.string().optional(),
   frozen: z.boolean().optional(),
+  frozenByDirectory: z.boolean().optional(),
   committee: z.boolean().optional(),
   teams: z.array(z.string()).optional(),
 });
