@@ -53,7 +53,7 @@ function job(line: string): Promise<CommandResult> {
     KUBECTL_CHAIN_KEY: at('directory.pem'),
     KUBECTL_CHAIN_PASSPHRASE_FILE: at('passphrase'),
   };
-  const script = line.replace('kubectl-chain', world.playground.layout.plugin);
+  const script = line.replace(/kubectl-chain(?= )/, world.playground.layout.plugin);
   return runCommand('bash', ['-euo', 'pipefail', '-c', script], { env });
 }
 
