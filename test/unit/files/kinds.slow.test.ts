@@ -105,6 +105,24 @@ const kinds: Readonly<Record<string, Kind>> = {
     stringify(parse(/^```yaml\n(.*?)^```$/ms.exec(manual('optional/metering.md'))?.[1] ?? '')),
     metered,
   ),
+  'the file of people': proposal(
+    'people',
+    stringify({
+      people: ['ann', 'bob'].map((name) => ({
+        name,
+        key: signerOf(`${name} of alpha`).publicKey,
+        user: `zoë-${name}`,
+      })),
+    }),
+  ),
+  'a list of logins': {
+    flags: ['members sync --filename'],
+    sample: 'ann@alpha\nzoë@alpha\n',
+    read: async (file) => {
+      const { code, out } = await metered.run('members', 'sync', '-f', file, '--dry-run', '-o=json', '--key', key);
+      return code === 0 ? out : `error ${code}`;
+    },
+  },
   'descriptor of a member': proposal('member', `${memberDescriptor}\n`),
   'descriptor of a node': proposal('validator', nodeDescriptor),
   'descriptors, to a node': {

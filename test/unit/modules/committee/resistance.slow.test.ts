@@ -79,6 +79,8 @@ function adversary(chain: TestChain) {
         reviews: [{ change: 0, object: hash, base: hash, result: hash }],
       });
     },
+    'directory-report': (n: number) =>
+      sign({ kind: 'directory-report', ...CAT, listed: next(), leavers: [pick(membersOf(chain), n)] }),
     notarisation: () => sign({ kind: 'notarisation', ...CAT, file: { name: 'a', sha256: hashOf(nonce()), size: 1 } }),
     dispute: () => sign({ kind: 'dispute', ...CAT, cluster: CLUSTER, period: '2025-10', line: next(), reason: 'no' }),
   };

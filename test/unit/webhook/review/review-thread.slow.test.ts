@@ -71,7 +71,8 @@ test('a large review that cannot be read is refused with its reason, although it
 
 test('the event loop continues while the thread reads something that would block it for seconds', async () => {
   const large = bytes(review(60_000));
-  const reader = thread();
+  // The usual limit is wall time, which a busy machine can exceed. The next test is about that limit.
+  const reader = thread({ jobTimeoutMs: 60_000 });
   await reader.read(bytes(review(1)), soon());
   const copy = new Uint8Array(large);
   // Processor time of this thread, which other processes do not change.
