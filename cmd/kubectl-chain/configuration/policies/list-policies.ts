@@ -17,6 +17,7 @@ import { fewestApprovals } from '../../../../src/governance/approvers.ts';
 import { namesIn } from '../../../../src/governance/teams/roster.ts';
 import { qualifiedResource } from '../../../../src/review/cluster/objects.ts';
 import { pipelineWarnings } from '../../../../src/review/who-can/with-pipeline.ts';
+import { CLUSTER_WIDE } from '../../../../src/review/configuration/policies/cluster-wide.ts';
 import { exemptIn, neededVotes, placesText } from '../../../../src/review/configuration/policies/policy-words.ts';
 import { warn } from '../../core/terminal/tell.ts';
 
@@ -84,7 +85,10 @@ const viewForPeople = (orgs: readonly Organisation[]): View<PolicyJson> => ({
 export async function policies(terminal: Terminal, name: string | undefined, options: ListOptions): Promise<void> {
   await withReadSession(terminal, options, async ({ reader }) => {
     const stored = await listedDocuments(reader, KEY.policies, policyKey);
-    const all = stored.map(({ formerDigests: _formerDigests, inherited: _inherited, ...policy }) => policy);
+    // The policy that the plugin adds by itself comes last: a script may take the first for that of its namespace.
+    const all = stored
+      .map(({ formerDigests: _formerDigests, inherited: _inherited, ...policy }) => policy)
+      .toSorted((a, b) => Number(a.name === CLUSTER_WIDE) - Number(b.name === CLUSTER_WIDE));
     const found = name === undefined ? all : all.filter((policy) => policy.name === withoutKind(name, 'policy'));
     const staff = { orgs: await organisations({ reader }), teams: await readTeams({ reader }), policies: found };
     for (const warning of [...conditionWarnings(found), ...pipelineWarnings(staff)]) warn(terminal, say`${warning}`);

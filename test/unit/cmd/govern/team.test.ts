@@ -43,6 +43,7 @@ test('a team gets a new namespace, and the review calls its policy the standard 
   expect(specOf('pay')).toMatchObject({ owner: 'pay', require: { ...teamRule('pay'), reason: 'PAY-[0-9]+' } });
   expect(specOf('cluster-wide')?.require).toEqual({ ...ANY_TWO, veto: [], committee: true });
   expect((await world.run('policies')).out).toMatch(/OWNER\n[^]*^pay .* pay$/m);
+  expect((await world.run('policies', '-o=name')).out).toMatch(/policy\/pay\n[^]*policy\/cluster-wide\n?$/);
 });
 
 test('going from any two members to a team is no weakening, but going from two companies to one team is', async () => {
