@@ -113,3 +113,16 @@ export function checkOneOwner({ name, spec }: Named, inForce: readonly Named[]):
       throw new ChainError('GOVERNANCE_NAMESPACE_OWNED', { namespace, team, policy: other.name });
   }
 }
+
+/**
+ * A policy with an owner does not match CRDs, APIServices and the proxy of Nodes, so anybody could reach the team's
+ * namespaces through those unless another policy does. Throws GOVERNANCE_OWNER_UNGUARDED.
+ */
+export function checkOwnersGuarded(policies: readonly Named[]): void {
+  const guarded = policies.flatMap(({ spec }) => (spec.indirectChanges && spec.mode !== 'warn' ? spec.clusters : []));
+  for (const { name, spec } of policies) {
+    const [namespace] = ownedNamespaces(spec);
+    if (namespace !== undefined && !spec.clusters.every((cluster) => matchesAnyGlob(guarded, cluster)))
+      throw new ChainError('GOVERNANCE_OWNER_UNGUARDED', { namespace, policy: name });
+  }
+}

@@ -52,6 +52,12 @@ export const committeeErrors = {
     (p) => `team ${p.team} already owns namespace ${p.namespace}, by policy ${p.policy}`,
     'A namespace has one owner. Change that policy first.',
   ),
+  GOVERNANCE_OWNER_UNGUARDED: entry<{ namespace: string; policy: string }>(
+    409,
+    (p) =>
+      `policy ${p.policy} gives namespace ${p.namespace} to a team, but no policy would govern the CRDs, APIServices and nodes/proxy that reach into it`,
+    'Keep the policy cluster-wide enforced in the same clusters, with indirectChanges: true. To create it, use kubectl chain propose govern NAMESPACE --team TEAM.',
+  ),
   GOVERNANCE_LAST_VOTERS: entry<{ act: string; needed: number }>(
     409,
     (p) =>

@@ -24,6 +24,7 @@ import {
   frozenPolicies,
   unstaffedPolicies,
 } from '../../governance/teams/staffing.ts';
+import { checkOwnersGuarded } from '../../governance/teams/owners.ts';
 import { teamsOf } from '../committee/teams.ts';
 
 /**
@@ -113,6 +114,7 @@ export function applyConfiguration(x: Execution, changes: readonly ConfigChange[
     .map(({ name }) => name);
   checkStaffed(readPolicies(x.docs), orgs, teamsOf(x.docs), excused);
   checkNotNewlyFrozen([...frozen, ...excused], frozenPolicies(readPolicies(x.docs), orgs, teamsOf(x.docs)));
+  checkOwnersGuarded(readPolicies(x.docs));
   checkReplicasFit(x.docs);
   const validators = orgs.length + joinersOf(x.docs).filter(({ validator }) => replicaNumber(validator) === 0).length;
   checkMeteredClusters(x.docs, validators);

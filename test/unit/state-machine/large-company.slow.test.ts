@@ -8,6 +8,7 @@ import { NAMESPACES, namespacesOf, TEAMS } from '../governance/large-company.ts'
 import { alone, changeOf, genesisOf, signerOf, type TestChain } from './test-chain.ts';
 import { decideByAll, removal } from '../modules/committee/member-keys.ts';
 import { team } from '../modules/committee/teams.ts';
+import { CLUSTER_WIDE } from '../modules/committee/two-teams.ts';
 import { withoutMutators } from '../../../src/review/configuration/policies/cluster-wide.ts';
 import { standardSpec } from '../../../src/review/configuration/policies/standard-spec.ts';
 import { teamRule } from '../../../src/governance/teams/owners.ts';
@@ -66,6 +67,7 @@ let chain: TestChain;
 
 beforeAll(() => {
   chain = founded(12);
+  expect(decideByAll(chain, [CLUSTER_WIDE], [org])).toBe('EXECUTED');
   expect(new Set(grow(chain, ownedByTeam))).toEqual(new Set(['EXECUTED']));
 });
 

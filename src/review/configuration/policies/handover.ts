@@ -4,7 +4,7 @@ import { matchesAnyGlob } from '../../../governance/pattern.ts';
 import type { PolicySpec } from '../../../governance/policy.ts';
 import { ownedNamespaces } from '../../../governance/teams/owners.ts';
 import { missingIn, when } from '../change-review.ts';
-import { CLUSTER_WIDE, INDIRECT_TEXT, isForMutators, MUTATORS_TEXT } from './cluster-wide.ts';
+import { CLUSTER_WIDE, isForMutators, MUTATORS_TEXT } from './cluster-wide.ts';
 import { selectorText, uncovered } from './policy-weakenings.ts';
 import { teamOfRule, type Electorate } from './required-votes.ts';
 
@@ -29,17 +29,9 @@ export function handover(
   const isNewOwner = before?.owner !== after.owner;
   const swapsRule = before !== undefined && isNewOwner && isUsual(before) && isUsual(after);
   const places = allOf(ownedNamespaces(after));
-  const isUnguarded =
-    places !== '' && ![...others.values()].some((one) => one.indirectChanges && holdsWhere(one, after));
   return {
     before: kept && { ...kept, ...(swapsRule && { require: withReasonOf(kept, after.require) }) },
-    weakenings: [
-      ...(swapsRule && before.mode !== 'warn' ? fewerVotes(before, after, orgs) : []),
-      ...when(
-        isUnguarded,
-        `${INDIRECT_TEXT} reach ${places} without the committee's votes: set indirectChanges in policy ${CLUSTER_WIDE}`,
-      ),
-    ],
+    weakenings: swapsRule && before.mode !== 'warn' ? fewerVotes(before, after, orgs) : [],
     notes: [
       ...when(
         places !== '' && (isNewOwner || before?.mode === 'warn'),

@@ -5,7 +5,7 @@ import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { team } from '../../../unit/modules/committee/teams.ts';
-import { owned } from '../../../unit/modules/committee/two-teams.ts';
+import { CLUSTER_WIDE, owned } from '../../../unit/modules/committee/two-teams.ts';
 import { brakeUntil } from '../../../unit/modules/emergency/acts.ts';
 import { deploymentsIn } from '../../../unit/modules/emergency/teams-on-call.ts';
 import { findingBy, found, openAt, replacesOf } from '../../../unit/modules/findings/findings.ts';
@@ -48,6 +48,7 @@ function committeeAndOwners(chain: Recorder): void {
         { type: 'binding-put', binding, replaces: null },
       ];
     }),
+    CLUSTER_WIDE,
     ...Object.entries(TEAMS).flatMap(([name, members]) => [
       team(chain, name, ...members.map((member) => `beta/${member}`)),
       owned(chain, name),

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { payloadOf, withVotedNames } from '../../../../src/notify/payload.ts';
 import { signerOf } from '../../state-machine/test-chain.ts';
+import { CLUSTER_WIDE } from '../../modules/committee/two-teams.ts';
 import { cleanUp } from '../fake-terminal.ts';
 import { company } from './company.ts';
 
@@ -149,7 +150,10 @@ test('a file that only drops one person is a vote about that person, unless it l
   add(3);
   await decide(...saved());
   const spec = { clusters: ['prod'], match: [{ namespaces: ['pay'] }], owner: 'team-0' };
-  chain.configure(chain.genesis.orgs[0]!.name, [{ type: 'policy-put', name: 'pay', spec, replaces: null }]);
+  chain.configure(chain.genesis.orgs[0]!.name, [
+    { type: 'policy-put', name: 'pay', spec, replaces: null },
+    CLUSTER_WIDE,
+  ]);
   approve(2);
   drop('person-000');
   await propose(...saved());

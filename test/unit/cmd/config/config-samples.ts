@@ -24,7 +24,7 @@ import { findingBy, found, replacesOf } from '../../modules/findings/findings.ts
 import { firstStatement, tariffOf, voteOn } from '../../modules/metering/metered-chain.ts';
 import { of } from '../../modules/committee/set-changes.ts';
 import { team } from '../../modules/committee/teams.ts';
-import { owned } from '../../modules/committee/two-teams.ts';
+import { CLUSTER_WIDE, owned } from '../../modules/committee/two-teams.ts';
 import {
   CLUSTER,
   genesisOf,
@@ -271,7 +271,11 @@ const SAMPLES: Samples = {
     return { org: alpha, untilMs: before.untilMs - 600_000, replaces: versionOf(before) };
   },
   'brake-plan': ({ chain }) => {
-    voteOn(chain, [team(chain, 'web', 'beta/ann', 'gamma/ann', 'gamma/bob'), owned(chain, 'prod-web', 'web')]);
+    voteOn(chain, [
+      team(chain, 'web', 'beta/ann', 'gamma/ann', 'gamma/bob'),
+      owned(chain, 'prod-web', 'web'),
+      CLUSTER_WIDE,
+    ]);
     const times = { fromMs: chain.nowMs + 3_600_000, untilMs: chain.nowMs + 7_200_000 };
     return { clusters: ['prod'], match: [scope], team: 'web', reason: 'the sale', ...times };
   },

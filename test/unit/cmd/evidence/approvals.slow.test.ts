@@ -21,7 +21,7 @@ import { FakeTransport } from '../../client/fake-node.ts';
 import { withRoles } from '../../modules/committee/member-keys.ts';
 import { decide, rotation, settled } from '../../modules/committee/set-changes.ts';
 import { ONE_OF_EACH, requiring, team } from '../../modules/committee/teams.ts';
-import { owned } from '../../modules/committee/two-teams.ts';
+import { CLUSTER_WIDE, owned } from '../../modules/committee/two-teams.ts';
 import { attested, newChain, updateRequest } from '../chain-fixtures.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 import { grantAccess, restart } from '../../modules/access/grants.ts';
@@ -230,6 +230,7 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
     decide(chain, [
       team(chain, 'pay', 'beta/ann', 'beta/bob'),
       owned(chain, namespace, 'pay'),
+      CLUSTER_WIDE,
       { type: 'policy-put', name: 'production', spec: { ...spec, require }, replaces: digest },
       { type: 'committee-put', org: 'beta' as OrgId, members: ['ann'], replaces: null },
     ]);

@@ -4,7 +4,15 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { ALPHA, company, decideBy, newestProposal } from '../../modules/committee/company.ts';
 import { withRoles } from '../../modules/committee/member-keys.ts';
 import { stepInForPay } from '../../modules/committee/step-ins.ts';
-import { ballots, committee, FOUNDERS, owned, PAY, teamOfAlpha } from '../../modules/committee/two-teams.ts';
+import {
+  CLUSTER_WIDE,
+  ballots,
+  committee,
+  FOUNDERS,
+  owned,
+  PAY,
+  teamOfAlpha,
+} from '../../modules/committee/two-teams.ts';
 import { CLUSTER, persisted, sha256 } from '../../state-machine/test-chain.ts';
 import { cleanUp } from '../fake-terminal.ts';
 import { Audited, gated } from './quarter.ts';
@@ -33,7 +41,7 @@ function governed(founders?: readonly string[]) {
     chain.observe('alpha', [persisted(leaf)]);
     audited.later(60_000);
   };
-  const handOver = (): void => decide(teamOfAlpha(chain, 'pay', ...PAY), owned(chain, 'pay'));
+  const handOver = (): void => decide(teamOfAlpha(chain, 'pay', ...PAY), owned(chain, 'pay'), CLUSTER_WIDE);
   return { audited, chain, decide, release, handOver };
 }
 

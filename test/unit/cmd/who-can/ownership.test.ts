@@ -10,7 +10,16 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { ALPHA, company, decideBy, newcomer } from '../../modules/committee/company.ts';
 import { freeze, withRoles } from '../../modules/committee/member-keys.ts';
 import { stepInForPay } from '../../modules/committee/step-ins.ts';
-import { committee, FOUNDERS, owned, PAY, SHOP, teamOfAlpha, twoTeams } from '../../modules/committee/two-teams.ts';
+import {
+  CLUSTER_WIDE,
+  committee,
+  FOUNDERS,
+  owned,
+  PAY,
+  SHOP,
+  teamOfAlpha,
+  twoTeams,
+} from '../../modules/committee/two-teams.ts';
 import type { TestChain } from '../../state-machine/test-chain.ts';
 import { cleanUp } from '../fake-terminal.ts';
 import { Audited } from '../report/quarter.ts';
@@ -131,12 +140,6 @@ test('status shows a step-in while it runs', async () => {
 });
 
 describe('check', () => {
-  const INDIRECT = policy('cluster-wide', {
-    match: [{ resources: [{ group: 'admissionregistration.k8s.io', resource: 'mutatingwebhookconfigurations' }] }],
-    indirectChanges: true,
-    require: { approvals: 1, committee: true },
-  });
-
   function warnings(chain: TestChain): readonly string[] {
     const teams = teamsOf(committedDocuments(chain.app));
     const layers = committeeLayers({ orgs: [chain.app.organisation(ALPHA)!], teams, policies: chain.policies() });
@@ -154,7 +157,7 @@ describe('check', () => {
 
   test('asks for a committee once a team owns a namespace', () => {
     const chain = company([...FOUNDERS, ...PAY]);
-    decide(chain, teamOfAlpha(chain, 'pay', ...PAY), INDIRECT);
+    decide(chain, teamOfAlpha(chain, 'pay', ...PAY), CLUSTER_WIDE);
     expect(warnings(chain)).toEqual([]);
     decide(chain, owned(chain, 'pay'));
     expect(warnings(chain)).toEqual(['no-committee']);
@@ -162,10 +165,9 @@ describe('check', () => {
     expect(warnings(chain)).toEqual([]);
   });
 
-  test('warns of a team with one usable key, and of CRDs that no policy governs', () => {
+  test('warns of a team with one usable key', () => {
     const chain = twoTeams();
-    expect(warnings(chain)).toEqual(['indirect-changes-free']);
-    decide(chain, INDIRECT);
+    expect(warnings(chain)).toEqual([]);
     for (const name of ['kim', 'sue']) freeze(chain, 'alpha', name);
     expect(warnings(chain)).toEqual(['team-too-small']);
   });

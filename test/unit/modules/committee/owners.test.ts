@@ -1,11 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import type { Organisation } from '../../../../src/types/chain.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { namesOfReader, votersOnWrite } from '../../../../src/governance/members/readers.ts';
 import type { TestChain } from '../../state-machine/test-chain.ts';
 import { ALPHA, decideBy, newestProposal } from './company.ts';
 import { teamOf } from './teams.ts';
-import { ballots, changeIn, FOUNDERS, owned, PAY, SHOP, twoTeams } from './two-teams.ts';
+import { CLUSTER_WIDE, ballots, changeIn, FOUNDERS, owned, PAY, SHOP, twoTeams } from './two-teams.ts';
 
 const HOUR_MS = 3_600_000;
 const NOT_NAMED = 'GOVERNANCE_BALLOT_NOT_NAMED';
@@ -107,6 +108,40 @@ test('a namespace has one owner', () => {
   const chain = twoTeams();
   expect(decideBy(chain, FOUNDERS, owned(chain, 'pay', 'shop', 'second'))).toContain('GOVERNANCE_NAMESPACE_OWNED');
   expect(decideBy(chain, FOUNDERS, owned(chain, 'pay', 'shop'))).toBe('EXECUTED');
+});
+
+describe('P1: what reaches into an owned namespace from outside stays governed', () => {
+  const UNGUARDED = 'REFUSED GOVERNANCE_OWNER_UNGUARDED';
+  const digestOf = (chain: TestChain, name: string) => chain.policies().find((one) => one.name === name)!.digest;
+  const deletions = (chain: TestChain, ...names: readonly string[]): readonly ConfigChange[] =>
+    names.map((name) => ({ type: 'policy-delete', name, replaces: digestOf(chain, name) }));
+
+  test('cluster-wide can be deleted only with the last owned namespace, and the next owner needs it again', () => {
+    const chain = twoTeams();
+    expect(decideBy(chain, FOUNDERS, ...deletions(chain, 'cluster-wide', 'pay'))).toBe(UNGUARDED);
+    expect(decideBy(chain, FOUNDERS, ...deletions(chain, 'cluster-wide', 'pay', 'shop'))).toBe('EXECUTED');
+    expect(decideBy(chain, FOUNDERS, owned(chain, 'pay'))).toBe(UNGUARDED);
+    expect(decideBy(chain, FOUNDERS, owned(chain, 'pay'), CLUSTER_WIDE)).toBe('EXECUTED');
+  });
+
+  test.each([{ mode: 'warn' }, { indirectChanges: false }, { clusters: ['prod'] }])(
+    'an edit to %j is refused',
+    (edit) => {
+      const chain = twoTeams();
+      const spec = { ...(CLUSTER_WIDE.spec as object), ...edit };
+      const replaces = digestOf(chain, 'cluster-wide');
+      expect(decideBy(chain, FOUNDERS, { ...CLUSTER_WIDE, spec, replaces })).toBe(UNGUARDED);
+    },
+  );
+
+  test('an open vote that ends all policies fails if a team has got another namespace meanwhile', () => {
+    const chain = twoTeams();
+    expect(decideBy(chain, ['ann'], ...deletions(chain, 'cluster-wide', 'pay', 'shop'))).toBe('OPEN');
+    const id = newestProposal(chain);
+    expect(decideBy(chain, FOUNDERS, owned(chain, 'bank', 'pay'))).toBe('EXECUTED');
+    ballots(chain, id, FOUNDERS);
+    expect(chain.proposal(id)).toMatchObject({ state: 'FAILED', endCode: 'GOVERNANCE_OWNER_UNGUARDED' });
+  });
 });
 
 test("P5: a team's contents are for the team and the committee, even if a policy for everybody warns of them", () => {

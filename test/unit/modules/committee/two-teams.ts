@@ -1,5 +1,5 @@
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
-import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import type { ConfigChange, ConfigChanges } from '../../../../src/types/config-change.ts';
 import { changeOf, sha256, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
 import { ALPHA, company, decideBy } from './company.ts';
 import { withRoles } from './member-keys.ts';
@@ -17,6 +17,19 @@ export function committee(chain: TestChain, ...members: readonly string[]): Conf
 
 export const teamOfAlpha = (chain: TestChain, name: string, ...people: readonly string[]): ConfigChange =>
   team(chain, name, ...people.map((person) => `alpha/${person}`));
+
+/** No team can own a namespace without this policy. */
+export const CLUSTER_WIDE: ConfigChanges['policy-put'] = {
+  type: 'policy-put',
+  name: 'cluster-wide',
+  spec: {
+    clusters: ['*'],
+    match: [{ resources: [{ group: 'admissionregistration.k8s.io', resource: 'mutatingwebhookconfigurations' }] }],
+    indirectChanges: true,
+    require: { approvals: 1, committee: true },
+  },
+  replaces: null,
+};
 
 /** Gives a namespace to a team, with the votes that `propose govern --team` asks for. */
 export function owned(chain: TestChain, namespace: string, owner = namespace, name = namespace): ConfigChange {
@@ -37,6 +50,7 @@ export function twoTeams(options: ChainOptions = {}): TestChain {
     committee(chain, ...FOUNDERS),
     teamOfAlpha(chain, 'pay', ...PAY),
     teamOfAlpha(chain, 'shop', ...SHOP),
+    CLUSTER_WIDE,
     owned(chain, 'pay'),
     owned(chain, 'shop'),
   );

@@ -4,7 +4,17 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { changeOf, CLUSTER, type TestChain } from '../../state-machine/test-chain.ts';
 import { ALPHA, company, decideBy, newestProposal } from '../committee/company.ts';
 import { withRoles } from '../committee/member-keys.ts';
-import { ballots, changeIn, FOUNDERS, owned, PAY, SHOP, twoTeams, whoDecides } from '../committee/two-teams.ts';
+import {
+  CLUSTER_WIDE,
+  ballots,
+  changeIn,
+  FOUNDERS,
+  owned,
+  PAY,
+  SHOP,
+  twoTeams,
+  whoDecides,
+} from '../committee/two-teams.ts';
 import { brakeUntil, HOUR_MS } from './acts.ts';
 
 const TOO_FAR = 'GOVERNANCE_BRAKE_REACH';
@@ -81,7 +91,7 @@ describe('engaging a brake', () => {
   test("with several organisations, a team's brake does not use up that of its organisation", () => {
     const chain = company(['ann', 'ian', 'joy'], { orgs: ['alpha', 'beta'] });
     const pay: ConfigChange = { type: 'team-put', name: 'pay', members: ['alpha/ian', 'alpha/joy'], replaces: null };
-    chain.configure('alpha', [pay, owned(chain, 'pay')]);
+    chain.configure('alpha', [pay, owned(chain, 'pay'), CLUSTER_WIDE]);
     ballots(chain, 1, ['ian', 'joy']);
     chain.vote('beta', 1);
     const asked = [['ian', OF_PAY] as const, ['ian', EVERYTHING] as const, ['ann', EVERYTHING] as const];
@@ -102,10 +112,8 @@ describe("a team's brake", () => {
     const crd = { group: 'apiextensions.k8s.io', resource: 'customresourcedefinitions', name: 'apps.shop.example' };
     const deletion = changeOf('gone', { ...crd, operation: 'DELETE', namespace: '' });
     const chain = twoTeams();
-    const spec = { clusters: ['*'], match: [{ scopes: ['Cluster'] }], require: { approvals: 1 } };
-    expect(decideBy(chain, FOUNDERS, { type: 'policy-put', name: 'wide', spec, replaces: null })).toBe('EXECUTED');
     chain.propose('alpha', [deletion], { member: 'ci' });
-    ballots(chain, newestProposal(chain), [...PAY, ...SHOP]);
+    ballots(chain, newestProposal(chain), FOUNDERS);
     engage(chain, 'ian', OF_PAY);
     planned(chain, OF_PAY);
     expect(isBraked(chain, deletion)).toBe(false);

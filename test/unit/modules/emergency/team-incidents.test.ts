@@ -6,7 +6,7 @@ import { changeOf, CLUSTER, sha256, type TestChain } from '../../state-machine/t
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import { ALPHA, company, decideBy, newestProposal } from '../committee/company.ts';
 import { freeze, withRoles } from '../committee/member-keys.ts';
-import { ballots, committee, FOUNDERS, owned, teamOfAlpha, twoTeams } from '../committee/two-teams.ts';
+import { CLUSTER_WIDE, ballots, committee, FOUNDERS, owned, teamOfAlpha, twoTeams } from '../committee/two-teams.ts';
 import { engageBrake, HOUR_MS, planOf } from './acts.ts';
 import { issue, use } from './tickets.ts';
 import { deploymentsIn, onCall, policyOn } from './teams-on-call.ts';
@@ -144,7 +144,7 @@ describe("a team's incident", () => {
 
   test('is not ratified by its actor when there are two organisations either', () => {
     const chain = company([...FOUNDERS, 'ian', 'joy'], { orgs: ['alpha', 'beta'] });
-    chain.configure('alpha', [teamOfAlpha(chain, 'pay', 'ian', 'joy'), owned(chain, 'pay')]);
+    chain.configure('alpha', [teamOfAlpha(chain, 'pay', 'ian', 'joy'), owned(chain, 'pay'), CLUSTER_WIDE]);
     ballots(chain, 1, ['ann', 'bob']);
     chain.vote('beta', 1);
     expect(statesAfter(chain, onCall(chain).night('ian', 'pay'), 'ian', 'joy')).toEqual(['OPEN', 'EXECUTED']);

@@ -13,12 +13,6 @@ import { withProblems, type Layer } from '../layer.ts';
 /** A change of a pipeline, or of a member of the team, needs so many of its members. */
 const TEAM_KEYS_MIN = 2;
 
-const INDIRECT_CHANGES_FREE = warning(
-  'indirect-changes-free',
-  "CRDs, APIServices and nodes/proxy reach into the teams' namespaces, and no policy of the committee governs them",
-  say`To restore the policy cluster-wide, ${toPropose('govern NAMESPACE', 'run')}`,
-);
-
 /** A layer is absent if it has no problems. */
 export function committeeLayers({ orgs, teams, policies }: Staff): readonly Layer[] {
   const owners = teams.filter(({ name }) =>
@@ -31,11 +25,7 @@ export function committeeLayers({ orgs, teams, policies }: Staff): readonly Laye
     const remedy = say`To add a colleague, ${toPropose(`team ${name} --add NAME`, 'run')}`;
     return when(keys < TEAM_KEYS_MIN, warning('team-too-small', text, remedy));
   });
-  const hasIndirect = policies.some(({ spec }) => spec.indirectChanges === true && spec.mode !== 'warn');
-  const ofCommittee = [
-    ...orgs.flatMap((org) => committeeProblems(org, orgs.length === 1, owners.length > 0)),
-    ...when(owners.length > 0 && !hasIndirect, INDIRECT_CHANGES_FREE),
-  ];
+  const ofCommittee = orgs.flatMap((org) => committeeProblems(org, orgs.length === 1, owners.length > 0));
   return [
     ...layerOf('committee', 'it cannot protect the teams, or cannot spare a key', ofCommittee),
     ...layerOf('teams', `${counted(ofTeams.length, 'team')} with too few keys`, ofTeams),
