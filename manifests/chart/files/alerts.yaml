@@ -107,7 +107,7 @@
   labels: { severity: warning }
   annotations:
     summary: '{{ $labels.pod }}: a certificate expires soon ({{ $labels.certificate }})'
-    description: 'The certificate expires in {{ $value | humanizeDuration }}. When webhook certificates expire, every change that needs the gate is refused. Renew the certificate: docs/operate/certificates.md.'
+    description: 'The certificate expires in {{ $value | humanizeDuration }}. When webhook certificates expire, every change that needs the gate is refused. Renew the certificate: docs/operate/node.md#certificates.'
 - alert: KubectlChainBackupOverdue
   expr: min by (namespace, pod) (label_replace(kubectl_chain_backup_overdue_seconds, "pod", "$1-0", "pod", "(.+)-[0-6]")) > 3600
   # The only replica that knows of a recent backup may be restarting.

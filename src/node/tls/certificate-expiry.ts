@@ -7,7 +7,7 @@ import { earliestExpiryMs } from '../../pki/read-certificate.ts';
 import type { NodeMetrics } from '../../replica/metrics.ts';
 import type { ServerFiles } from './reload.ts';
 
-const REMEDY = say`Replace it, see docs/operate/certificates.md`;
+const REMEDY = say`Replace it, see docs/operate/node.md#certificates`;
 /** A committee needs this time to replace an authority. The alert of the chart uses the same. */
 const NOTICE_DAYS = 28;
 const checkIntervalMs = 60_000;

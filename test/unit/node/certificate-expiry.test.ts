@@ -36,7 +36,7 @@ test('a node warns four weeks before a certificate expires: in its status, each 
     { subject: 'certificate/hook-ca', state: 'expired', data: { expires: '2030-01-31T00:00:00.000Z' } },
   ]);
   expect(log).toHaveLength(3);
-  expect(log[0]).toContain('(2030-01-31T00:00:00.000Z). Replace it, see docs/operate/certificates.md');
+  expect(log[0]).toContain('(2030-01-31T00:00:00.000Z). Replace it, see docs/operate/node.md#certificates');
   const shown = await metrics.registry.metrics();
   const line = (certificate: string, days: number): string =>
     `kubectl_chain_certificate_end_timestamp_seconds{certificate="${certificate}"} ${(beginMs + days * dayMs) / 1_000}`;

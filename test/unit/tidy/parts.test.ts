@@ -103,8 +103,8 @@ test('one shard runs approvals, nodes and an outage on CometBFT', () => {
   expect(jobsOf(['cometbft'])).toMatchObject([{ files, env: { PLAYGROUND_ENGINE: 'cometbft' } }]);
 });
 
-/** The rows of the table at the end of docs/promises.md. */
-const mainTests = [...read('docs/promises.md').matchAll(/^\| (P\d) \|(.*)\|(.*)\|$/gm)].map(([, promise, ...cells]) => {
+/** The rows of the table "Tests of the promises" in test/README.md. */
+const mainTests = [...read('test/README.md').matchAll(/^\| (P\d) \|(.*)\|(.*)\|$/gm)].map(([, promise, ...cells]) => {
   const [ofCi = [], ofShards = []] = cells.map((cell) =>
     (cell.match(/[\w./-]+\.ts/g) ?? []).map((path) => `test/${path}`),
   );

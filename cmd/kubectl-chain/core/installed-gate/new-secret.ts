@@ -28,7 +28,7 @@ export async function secretObstacle(
     return {
       obstacle: `${unable.node} has no access to the cluster, so it cannot learn a new secret`,
       remedy:
-        'Set cluster.kubeconfig in its node.yaml, restart it, and run `kubectl chain install --new-secret`. Or see "Replace the secret of a webhook" in docs/operate/certificates.md.',
+        'Set cluster.kubeconfig in its node.yaml, restart it, and run `kubectl chain install --new-secret`. Or see "Replace the secret of a webhook" in docs/operate/node.md.',
     };
   // An observer that is down reads the gate when it starts. Of any other node, nobody knows whether it can.
   const silent = record.hooks

@@ -48,7 +48,7 @@ export async function planSecret(
   const urls = [...chosen.urls.values()];
   if (newSecret === true && urls.every((url) => fileSecretOf(url) === ''))
     throw usageError(
-      '--new-secret: no webhook of this gate has a secret path. To replace certificates, see docs/operate/certificates.md',
+      '--new-secret: no webhook of this gate has a secret path. To replace certificates, see docs/operate/node.md#certificates',
     );
   const withKeys = (keys: Keys): GateSettings => ({
     ...chosen,
