@@ -18,6 +18,7 @@ import type { Member } from '../types/chain.ts';
 import type { ProposalDetails } from '../modules/proposals/types.ts';
 import type { Json } from '../types/json.ts';
 import { SESSION_LIFE_MS, sessionEndOf } from './session-key.ts';
+import { isPage } from '../governance/members/passkeys.ts';
 
 /** A signed request expires soon, so that nobody can use a copy of it later. */
 export const requestLifeMs = 60_000;
@@ -58,6 +59,8 @@ export interface RequestSigner {
   readonly member: string;
   /** The Ed25519 key of the member, or a session key. */
   readonly signer: Signer;
+  /** Only for the page: the member in whose name it reads. */
+  readonly for?: string;
 }
 
 const base = {
@@ -69,9 +72,10 @@ const base = {
   notAfterMs: z.number().int().min(0),
   audience: hash,
 };
+const reading = { ...base, for: name.exactOptional() };
 const schemas = {
-  'body-request': z.strictObject({ ...base, kind: z.literal('body-request'), hash }),
-  'command-request': z.strictObject({ ...base, kind: z.literal('command-request'), proposal: positive, hash }),
+  'body-request': z.strictObject({ ...reading, kind: z.literal('body-request'), hash }),
+  'command-request': z.strictObject({ ...reading, kind: z.literal('command-request'), proposal: positive, hash }),
   'canonicalize-request': z.strictObject({
     ...base,
     kind: z.literal('canonicalize-request'),
@@ -93,7 +97,7 @@ function typeOf(kind: Content['kind']): string {
 export function signRequest(
   content: Content,
   chain: Hash,
-  { org, member, signer }: RequestSigner,
+  { org, member, signer, for: reader }: RequestSigner,
   nowMs: number,
   audience: Hash,
 ): Uint8Array {
@@ -105,6 +109,7 @@ export function signRequest(
     member,
     notAfterMs: nowMs + requestLifeMs,
     audience,
+    ...(reader !== undefined && { for: reader }),
     ...content,
   } as unknown as Json);
   const payloadType = typeOf(content.kind);
@@ -132,7 +137,7 @@ const refuse = (reason: string): ChainError => new ChainError('API_UNAUTHORIZED'
 export interface OpenedRequest<K extends Content['kind']> {
   readonly org: OrgId;
   readonly member: Member;
-  readonly content: Extract<Content, { kind: K }>;
+  readonly content: Extract<Content, { kind: K }> & Pick<RequestSigner, 'for'>;
 }
 
 /** Throws API_UNAUTHORIZED unless a registered member signed it for this chain, this node and now; CODEC_* if it is malformed. */
@@ -169,6 +174,7 @@ export function openRequest<K extends Content['kind']>(
     isRequestSigned(trust, member.key, preAuthEncoding(envelope.payloadType, envelope.payload), signature.sig);
   if (!isSigned) throw refuse(`the request is not signed by the key of ${payload.member} of ${payload.org}`);
   if (member.frozen === true) throw refuse(`the key of ${payload.org}/${payload.member} is frozen`);
+  if (isPage(member) !== 'for' in payload) throw refuse('the page, and only the page, reads in the name of a member');
   const {
     v: _v,
     alg: _alg,
@@ -179,5 +185,5 @@ export function openRequest<K extends Content['kind']>(
     audience: _audience,
     ...content
   } = payload;
-  return { org, member, content: content as unknown as Extract<Content, { kind: K }> };
+  return { org, member, content: content as unknown as OpenedRequest<K>['content'] };
 }

@@ -30,7 +30,7 @@ export type SshKey = (typeof SSH_KEY_TYPES)[number] & {
 const ED25519_KEY_DIGITS = 64;
 /** ssh-keygen requires the prefix. It keeps out the credentials of web sites, for which a browser would ask the token. */
 const APPLICATION = /^ssh:\P{Cc}*$/u;
-const APPLICATION_BYTES_MAX = 128;
+export const APPLICATION_BYTES_MAX = 128;
 
 /** Each part as a `string` of RFC 4251 section 5. */
 export function sshStrings(...parts: readonly (Uint8Array | string)[]): Uint8Array {

@@ -30,12 +30,15 @@ export const algorithmOf = (signature: Uint8Array): SignatureAlgorithm =>
 /** The 105 bytes that the key signs for a message with this SHA-512. */
 export const sshsigSignedData = (digest: Uint8Array): Uint8Array => concatBytes(MAGIC, PARAMETERS, sshStrings(digest));
 
-const headOf = (key: SshKey): Uint8Array => concatBytes(MAGIC, VERSION, sshStrings(key.blob), PARAMETERS);
+export const headOf = (key: SshKey): Uint8Array => concatBytes(MAGIC, VERSION, sshStrings(key.blob), PARAMETERS);
+
+/** r || s as SSH writes them. */
+export const ecdsaValue = (bare: Uint8Array): Uint8Array =>
+  sshStrings(mpint(bare.subarray(0, SCALAR_BYTES)), mpint(bare.subarray(SCALAR_BYTES, SIGNATURE_BYTES)));
 
 /** What `ssh-keygen -Y sign` writes between its armour lines, before base64. */
 export function encodeSshsig(key: SshKey, bare: Uint8Array): Uint8Array {
-  const [r, s] = [bare.subarray(0, SCALAR_BYTES), bare.subarray(SCALAR_BYTES, SIGNATURE_BYTES)];
-  const value = key.curve === 'ed25519' ? concatBytes(r, s) : sshStrings(mpint(r), mpint(s));
+  const value = key.curve === 'ed25519' ? bare.subarray(0, SIGNATURE_BYTES) : ecdsaValue(bare);
   return concatBytes(headOf(key), sshStrings(concatBytes(sshStrings(key.type, value), bare.subarray(SIGNATURE_BYTES))));
 }
 
@@ -62,7 +65,7 @@ export const lacksUserPresence = (key: SshKey, bare: Uint8Array): boolean =>
   key.isFido && ((bare[SIGNATURE_BYTES] ?? 0) & USER_PRESENT) === 0;
 
 /** r || s with the lower s: (r, n - s) verifies too, and anybody can compute it. */
-function lowEcdsa(value: Uint8Array): Uint8Array | undefined {
+export function lowEcdsa(value: Uint8Array): Uint8Array | undefined {
   return readWhole(value, (reader) => {
     const next = (): bigint => BigInt(`0x0${toHex(reader.lengthPrefixed(SCALAR_BYTES + 1))}`);
     const [r, s] = [next(), next()];

@@ -5,6 +5,7 @@ import { publicKeyBytes, publicKeyObject } from './public-key.ts';
 import { isRegistrableKey } from './registrable-key.ts';
 import { spellsSmallOrder } from './small-order.ts';
 import { sshsigVerifier } from './sshsig.ts';
+import { verifyPasskey } from './passkey.ts';
 
 const SIGNATURE_BYTES = 64;
 
@@ -100,5 +101,6 @@ export const nativeBackend: CryptoBackend = {
   verifyEd25519,
   verifyZip215,
   verifySshsig: sshsigVerifier(verifyEd25519),
+  verifyPasskey,
   isRegistrableKey,
 };

@@ -2,6 +2,7 @@ import { createHash, createPublicKey, type KeyObject } from 'node:crypto';
 import { sshKeyOf } from '../codec/ssh-key.ts';
 import type { KeyId, PublicKeyHex } from '../types/brand.ts';
 import { ChainError } from '../errors/chain-error.ts';
+import { passkeyOf } from '../codec/passkey.ts';
 
 const RAW_BYTES = 32;
 const HEX = /^[0-9a-f]{64}$/;
@@ -34,7 +35,7 @@ export function rawPublicKeyOf(key: KeyObject): PublicKeyHex | undefined {
 
 /** The `keyid` of a DSSE signature: SHA-256 of the bytes of the public key. CRYPTO_PUBLIC_KEY if it is malformed. */
 export function keyIdOf(publicKey: PublicKeyHex): KeyId {
-  const raw = publicKeyBytes(publicKey) ?? sshKeyOf(publicKey)?.blob;
+  const raw = publicKeyBytes(publicKey) ?? (sshKeyOf(publicKey) ?? passkeyOf(publicKey))?.blob;
   if (raw === undefined) throw new ChainError('CRYPTO_PUBLIC_KEY', { key: String(publicKey).slice(0, 100) });
   return createHash('sha256').update(raw).digest('hex') as KeyId;
 }

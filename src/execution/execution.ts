@@ -21,6 +21,7 @@ export interface Chain {
   readonly sha256: Sha256;
   readonly verifyEd25519: VerifyEd25519;
   readonly verifySshsig: CryptoBackend['verifySshsig'];
+  readonly verifyPasskey: CryptoBackend['verifyPasskey'];
   readonly verifyZip215: VerifyEd25519;
   readonly isRegistrableKey: (key: PublicKeyHex) => boolean;
   /** Throws unless the envelope is signed with this key; each signature is computed once. */

@@ -10,7 +10,7 @@ import type { PayloadKind, Payloads } from '../types/transaction.ts';
 export interface TxSigner {
   readonly org: OrgId;
   readonly key: PublicKeyHex;
-  /** The key of the directory, or a frozen key that is heard all the same. Its late and refused transactions get no record. */
+  /** The key of the directory or the page, a passkey, or a frozen key that is heard all the same. Its late and refused transactions get no record. */
   readonly isRestricted?: true;
 }
 

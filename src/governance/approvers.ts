@@ -19,6 +19,8 @@ export interface ApproversTally {
   readonly groups: readonly GroupTally[];
   /** Everybody whose approval would fill one more seat, also by freeing a colleague who is in two groups. */
   readonly awaited: readonly Person[];
+  /** The seats that would be filled if everybody who has not voted approved. */
+  readonly fillable: number;
   readonly met: boolean;
   readonly impossible: boolean;
 }
@@ -51,6 +53,7 @@ export function countApprovers(
       return { ...group, approvedBy: approvedBy.map(personOf), waitingFor: waitingFor.map(personOf) };
     }),
     awaited: undecided.filter((id) => fillSeats(groups, [...seated, id]).flat().length > seated.length).map(personOf),
+    fillable: holders.flat().length,
     met: seated.length === seats,
     impossible: holders.flat().length < seats || isTurnedDown,
   };

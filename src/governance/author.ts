@@ -9,6 +9,12 @@ export type Person = Pick<Vote, 'org' | 'member'>;
 export const isSamePerson = (a: Proposal['requester'] | Person, b: Person): boolean =>
   a.org === b.org && a.member === b.member;
 
+/** A member whose signatures count no more. With `passkey`, that holds only for those of the passkey. */
+export type Gone = Pick<Vote, 'org' | 'member' | 'passkey'>;
+
+export const isAmongGone = (gone: readonly Gone[], signer: Gone): boolean =>
+  gone.some((one) => isSamePerson(one, signer) && (one.passkey !== true || signer.passkey === true));
+
 /**
  * The organisations of a proposal's authors: the requester's by its user mapping (a service account's is its owner), and
  * those of all claimants. The requester is stated only by the cluster, whose administrator can use any name.

@@ -2,12 +2,13 @@ import { faultyMax } from '../math/quorum.ts';
 import type { OrgId } from '../types/brand.ts';
 import type { Member, Organisation } from '../types/chain.ts';
 import type { Threshold, Vote } from '../modules/proposals/types.ts';
+import { hasOnlyPasskey } from './members/passkeys.ts';
 
 type Person = Pick<Vote, 'org' | 'member'>;
 
-/** Members whose ballots count. */
+/** Members whose ballots count on every proposal. Nothing may depend on those who have only a passkey, so they are left out. */
 export function voters(org: Organisation): readonly Member[] {
-  return org.members.filter((member) => member.roles.includes('member'));
+  return org.members.filter((member) => member.roles.includes('member') && !hasOnlyPasskey(member));
 }
 
 /** The voters who vote on the configuration. */

@@ -30,6 +30,7 @@ import { RIGHTS } from './rights.ts';
 import { parseOwner, writtenRequirement } from './teams/owners.ts';
 import { parseApprovers } from './teams/parse-approvers.ts';
 import { checkPattern } from './reasons/matcher.ts';
+import { fewestApprovals } from './approvers.ts';
 
 const OPERATIONS: readonly Operation[] = ['CREATE', 'UPDATE', 'DELETE', 'CONNECT'];
 const EXCLUSIONS: readonly AuthorExclusion[] = ['org', 'person', 'none'];
@@ -93,6 +94,7 @@ export function parsePolicySpec(input: unknown, appVersion: number): PolicySpec 
     ...(appVersion < SINCE_VERSION.namedApprovers ? [] : ['approvers']),
     ...(appVersion < SINCE_VERSION.requiredReasons ? [] : ['reason']),
     ...(appVersion < SINCE_VERSION.teams ? [] : ['committee']),
+    ...(appVersion < SINCE_VERSION.passkeys ? [] : ['passkeys']),
   ]);
   const deadlines = fieldsOf(spec['deadlines'] ?? {}, 'spec.deadlines', [
     'voting',
@@ -302,8 +304,13 @@ function requirement(fields: Fields, appVersion: number): PolicySpec['require'] 
     fields['signedAuthor'] ?? (isNamed && votes.excludeAuthor !== 'none'),
     `${path}.signedAuthor`,
   );
+  const passkeys = (fields['passkeys'] ?? 0) === 0 ? undefined : positive(fields['passkeys'], `${path}.passkeys`);
+  // Otherwise one forged ballot could approve a proposal that a refusal has opened, and that nobody has signed.
+  if (passkeys !== undefined && !signedAuthor && fewestApprovals(votes) < 2)
+    throw badValue(`${path}.signedAuthor`, 'true if one passkey can give the only approval');
   return {
     ...votes,
+    ...(passkeys !== undefined && { passkeys }),
     ...((signedAuthor || isNamed) && { signedAuthor }),
     ...(fields['reason'] !== undefined && { reason: reasonPattern(fields['reason'], `${path}.reason`) }),
   };

@@ -35,6 +35,7 @@ function requirementOf(policy: Policy): Requirement {
     excludeAuthor: require.excludeAuthor,
     ...(require.signedAuthor && { signedAuthor: true }),
     ...(require.reason !== undefined && { reason: require.reason }),
+    ...(require.passkeys !== undefined && { passkeys: require.passkeys }),
     binding,
   };
 }
@@ -122,7 +123,7 @@ export function configurationApprovals(rule: ConfigPolicy['rule'], n: number): n
   }
 }
 
-/** The requirements of a policy. An edit of its other fields ends no approval, and neither does a required reason: what runs stays accepted. */
+/** The requirements of a policy. An edit of its other fields ends no approval, and neither do a required reason and fewer passkeys: what runs stays accepted. */
 export type ApprovedRequirement = Pick<
   Requirement,
   'policy' | 'approvals' | 'approvers' | 'committee' | 'requiredOrgs' | 'veto' | 'excludeAuthor' | 'signedAuthor'
@@ -146,7 +147,7 @@ export function isMet(
   );
 }
 
-type Votes = Omit<PolicySpec['require'], 'reason'>;
+type Votes = Omit<PolicySpec['require'], 'reason' | 'passkeys'>;
 
 /** Whether all approvals that meet `asked` also meet `require`. */
 export function impliesVotes(asked: Votes, require: Votes): boolean {
@@ -176,6 +177,6 @@ export function approvedRequirement(requirement: Requirement, policies: readonly
 
 /** What a policy requires today, for a state that is accepted under it without a proposal of changes. */
 export function requirementOfPolicy({ name, spec, enforcedBy }: Policy): ApprovedRequirement {
-  const { signedAuthor, reason: _reason, ...votes } = spec.require;
+  const { signedAuthor, reason: _reason, passkeys: _passkeys, ...votes } = spec.require;
   return { policy: name, ...votes, ...(signedAuthor && { signedAuthor }), ...(enforcedBy && { enforcedBy }) };
 }

@@ -32,7 +32,8 @@ export type HashDomain =
   | 'app-version'
   | 'spool'
   | 'store'
-  | 'task';
+  | 'task'
+  | 'passkey-code';
 
 const prefixes = new Map<HashDomain, Uint8Array>();
 

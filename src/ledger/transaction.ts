@@ -1,4 +1,4 @@
-import { algorithmOf, SIGNATURE_BYTES } from '../codec/sshsig.ts';
+import { SIGNATURE_BYTES } from '../codec/sshsig.ts';
 import type { Payload } from '../types/transaction.ts';
 import type { Hash, KeyId, PublicKeyHex } from '../types/brand.ts';
 import type { Sha256, Signer } from '../ports/crypto.ts';
@@ -15,7 +15,7 @@ import {
 } from '../codec/index.ts';
 import { canonicalJsonOf, checkCanonical, checkVersion, memberOf, shown } from './canonical-structure.ts';
 import { domainHashHex } from './domain-hash.ts';
-import { SSHSIG_BYTES_MAX, TX_BYTES_MAX } from '../schema/limits.ts';
+import { PASSKEY_SIGNATURE_BYTES_MAX, SSHSIG_BYTES_MAX, TX_BYTES_MAX } from '../schema/limits.ts';
 import { HASH_PATTERN } from '../schema/scalars.ts';
 import { STATEMENT_PAYLOAD_TYPE, decodeStatement, isStated, statementOf, type StatedPayload } from './statement.ts';
 import { verifierOf, type SignatureCrypto } from './signature.ts';
@@ -98,10 +98,8 @@ export function decodeTransaction(bytes: Uint8Array, sha256: Sha256, hash?: Hash
     throw new ChainError('LEDGER_TX_SIGNATURES', { count: signatures.length });
   }
   if (!HASH_PATTERN.test(only.keyid)) throw new ChainError('LEDGER_TX_SIGNATURE_FORM', { field: 'keyid' });
-  if (only.sig.length < SIGNATURE_BYTES || only.sig.length > SSHSIG_BYTES_MAX)
-    throw new ChainError('LEDGER_TX_SIGNATURE_FORM', { field: 'sig' });
   const payload = decodePayload(payloadType, payloadBytes);
-  if (payload.alg !== algorithmOf(only.sig)) throw new ChainError('LEDGER_TX_SIGNATURE_FORM', { field: 'sig' });
+  if (!fitsAlgorithm(only.sig, payload.alg)) throw new ChainError('LEDGER_TX_SIGNATURE_FORM', { field: 'sig' });
   const keyId = only.keyid as KeyId;
   return {
     hash: hash ?? transactionHash(bytes, sha256),
@@ -111,6 +109,13 @@ export function decodeTransaction(bytes: Uint8Array, sha256: Sha256, hash?: Hash
     signature: only.sig,
     signedBytes: preAuthEncoding(payloadType, payloadBytes),
   };
+}
+
+function fitsAlgorithm({ length }: Uint8Array, algorithm: Payload['alg']): boolean {
+  if (algorithm === 'ed25519') return length === SIGNATURE_BYTES;
+  return (
+    length > SIGNATURE_BYTES && length <= (algorithm === 'sshsig' ? SSHSIG_BYTES_MAX : PASSKEY_SIGNATURE_BYTES_MAX)
+  );
 }
 
 /**

@@ -46,6 +46,7 @@ import { checkProposal } from './proposal-check.ts';
 import { recordPage } from './record-page.ts';
 import type { ReplicaPeers } from './replicas/peers.ts';
 import type { Submitter } from '../replica/pool/submitter.ts';
+import { passkeyOfMember } from '../governance/members/passkeys.ts';
 
 /** How long a client that submits a transaction waits for its decision. */
 const submitWaitMs = 10_000;
@@ -263,18 +264,17 @@ export class NodeApiBackend implements ApiBackend {
 
   async body(envelope: Uint8Array): Promise<Uint8Array> {
     const { org, member, content } = openRequest(envelope, 'body-request', this.#trust());
-    this.#checkReader(org, member);
-    return this.#deps.readers.read(org, member.name, content.hash);
+    return this.#deps.readers.read(org, this.#readerOf(org, member, content.for), content.hash);
   }
 
   async command(envelope: Uint8Array): Promise<Json> {
     await this.#catchUpFor(envelope);
     const { org, member, content } = openRequest(envelope, 'command-request', this.#trust());
-    this.#checkReader(org, member);
+    const reader = this.#readerOf(org, member, content.for);
     const { readers, commandLines } = this.#deps;
     const { proposal, hash } = content;
     // The command line is for the same people as the rest of the change.
-    await readers.read(org, member.name, hash);
+    await readers.read(org, reader, hash);
     return commandLines.read(org, proposal, hash);
   }
 
@@ -375,10 +375,17 @@ export class NodeApiBackend implements ApiBackend {
     };
   }
 
-  /** Throws GOVERNANCE_ROLE. */
-  #checkReader(org: OrgId, { name, roles }: Member): void {
+  /** Whose rights hold for a request: the signer's, or for the page those of a member with a passkey. Throws GOVERNANCE_ROLE, GOVERNANCE_PASSKEY_UNKNOWN. */
+  #readerOf(org: OrgId, { name, roles }: Member, loggedIn: string | undefined): string {
+    if (loggedIn !== undefined) {
+      const own = this.#deps.reader.organisation(org);
+      const member = own?.members.find((one) => one.name === loggedIn);
+      if (own && member && passkeyOfMember(own, member) !== undefined) return loggedIn;
+      throw new ChainError('GOVERNANCE_PASSKEY_UNKNOWN', { member: loggedIn });
+    }
     const mayRead = roles.includes('member') || roles.includes('proposer') || roles.includes('auditor');
     if (!mayRead) throw new ChainError('GOVERNANCE_ROLE', { org, member: name, role: 'member or auditor' });
+    return name;
   }
 }
 

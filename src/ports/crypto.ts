@@ -36,6 +36,8 @@ export interface CryptoBackend {
   readonly verifyZip215: VerifyEd25519;
   /** An SSHSIG in its one valid encoding, by any key of a member; a FIDO key must state user presence. Never throws. */
   readonly verifySshsig: (publicKey: PublicKeyHex, message: Uint8Array, sshsig: Uint8Array) => boolean;
+  /** The same by a passkey, which must have verified its user, for a page on exactly its own host. Never throws. */
+  readonly verifyPasskey: CryptoBackend['verifySshsig'];
   /** Canonical encoding, not small-order, torsion-free: only such keys can be registered. */
   isRegistrableKey(publicKey: PublicKeyHex): boolean;
 }

@@ -24,6 +24,7 @@ import {
   OPERATOR_LIST_MAX,
   OPERATOR_REASON_MAX,
   OPERATORS_MAX,
+  TEAMS_MAX,
   UID_MAX,
   URL_MAX,
   USER_MAX,
@@ -40,10 +41,14 @@ import {
   orgId,
   positive,
   memberPublicKey,
+  memberSignatureText,
+  passkey,
   publicKey,
   text,
   validatorId,
 } from './scalars.ts';
+import { isPageOrigin } from '../codec/passkey.ts';
+import { isPasskey, type PasskeyLink } from '../types/passkey.ts';
 
 /** How names are checked. In a transaction, an invalid name is a schema error; a genesis has a separate error code for it. */
 export interface NameSchemas {
@@ -54,16 +59,33 @@ export interface NameSchemas {
 }
 
 export const rolesSchema = z
-  .array(z.enum(['member', 'proposer', 'operator', 'auditor', 'emergency', 'directory']))
+  .array(z.enum(['member', 'proposer', 'operator', 'auditor', 'emergency', 'directory', 'page']))
   .max(5)
   .refine((list) => new Set(list).size === list.length, 'each role once')
-  .refine((list) => list.length === 1 || !list.includes('directory'), 'the role directory excludes every other role');
+  .refine((list) => list.length === 1 || !list.includes('directory'), 'the role directory excludes every other role')
+  .refine((list) => list.length === 1 || !list.includes('page'), 'the role page excludes every other role');
 
 export const replicaAddressesSchema = z.array(text(ADDRESS_MAX)).max(REPLICAS_MAX);
 
 const memberFields = { name, key: memberPublicKey, roles: rolesSchema };
 export const memberSchema: z.ZodType<Member> = z.strictObject(memberFields);
-export const votedMemberSchema: z.ZodType<Member> = z.strictObject({ ...memberFields, chat: name.exactOptional() });
+export const votedMemberSchema: z.ZodType<Member> = z
+  .strictObject({
+    ...memberFields,
+    key: z.union([memberPublicKey, passkey]),
+    chat: name.exactOptional(),
+    url: z.string().refine(isPageOrigin, 'an address such as https://vote.example.com, without a path').exactOptional(),
+  })
+  .refine(({ roles, url }) => roles.includes('page') === (url !== undefined), 'the role page, and no other, has a url')
+  .refine(({ key, roles }) => !isPasskey(key) || roles.join() === 'member', 'a passkey has only the role member');
+
+export const passkeyLinkSchema: z.ZodType<PasskeyLink> = z.strictObject({
+  by: name,
+  member: name,
+  teams: z.array(label).max(TEAMS_MAX),
+  notAfterMs: ms,
+  signature: memberSignatureText,
+});
 
 export const committeeSchema = z
   .array(name)

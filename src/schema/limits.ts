@@ -6,6 +6,8 @@ export const LEAF_BYTES_MAX = 65_535;
 export const TX_BYTES_MAX = 60_000;
 /** The longest, of a FIDO key on P-256 with the longest application, has 420 bytes. */
 export const SSHSIG_BYTES_MAX = 420;
+/** That of a passkey has the host name three times, and whatever the browser adds to its client data. */
+export const PASSKEY_SIGNATURE_BYTES_MAX = 1_200;
 /** On CometBFT. A handover, with two notes of 43 lines, then takes half of a transaction. */
 export const VALIDATORS_MAX = 64;
 /**

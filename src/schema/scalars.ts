@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { passkeyOf } from '../codec/passkey.ts';
 import { sshKeyOf } from '../codec/ssh-key.ts';
 import type {
   ClusterId,
@@ -33,6 +34,7 @@ export const publicKey = branded<PublicKeyHex>(hashText);
 export const memberPublicKey = branded<PublicKeyHex>(
   z.string().refine((key) => sshKeyOf(key) !== undefined, '64 lowercase hexadecimal digits, or a FIDO or P-256 key'),
 );
+export const passkey = branded<PublicKeyHex>(z.string().refine((key) => passkeyOf(key) !== undefined, 'a passkey'));
 export const keyId = branded<KeyId>(hashText);
 export const height = branded<Height>(count);
 /** A round is a u32 in the sign-bytes. */

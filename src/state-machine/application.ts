@@ -115,6 +115,7 @@ class StateMachine {
       sha256: backend.sha256,
       verifyEd25519: backend.verifyEd25519,
       verifySshsig: backend.verifySshsig,
+      verifyPasskey: backend.verifyPasskey,
       verifyZip215: backend.verifyZip215,
       isRegistrableKey: (key) => backend.isRegistrableKey(key),
       verifyTx: (tx, key) => this.cache.verify(tx, key),

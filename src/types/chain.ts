@@ -1,15 +1,18 @@
 import type { ClusterId, Hash, Height, LeafIndex, OrgId, PublicKeyHex, Round, ValidatorId } from './brand.ts';
 import type { Operation } from './change.ts';
+import type { AddedPasskey } from './passkey.ts';
 
-export type MemberRole = 'member' | 'proposer' | 'operator' | 'auditor' | 'emergency' | 'directory';
+export type MemberRole = 'member' | 'proposer' | 'operator' | 'auditor' | 'emergency' | 'directory' | 'page';
 
-/** A person of an organisation. `key` signs claims, proposals and ballots. */
+/** A person of an organisation. `key` signs claims, proposals and ballots. If it is a passkey, it signs only ballots. */
 export interface Member {
   readonly name: string;
   readonly key: PublicKeyHex;
   readonly roles: readonly MemberRole[];
   /** How notifications mention the member. Only a vote sets it, never a descriptor. From app version 12 on. */
   readonly chat?: string;
+  /** Only for the role `page`: the origin of the voting page. From app version 12 on. */
+  readonly url?: string;
   /** Nothing that the key signs counts, until a vote registers another one. Only in the state, never in a transaction. */
   readonly frozen?: true;
 }
@@ -71,6 +74,8 @@ export interface Organisation {
   readonly thawed?: readonly MemberSince[];
   /** When the directory last reported. */
   readonly directoryRanMs?: number;
+  /** They are not part of a `Member`, so adding one changes no version that a vote replaces. From app version 12 on. */
+  readonly passkeys?: readonly AddedPasskey[];
 }
 
 interface MemberSince {

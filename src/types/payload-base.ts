@@ -1,7 +1,7 @@
 import type { Hash, OrgId, ValidatorId } from './brand.ts';
 
-/** Plain Ed25519, or OpenSSH's SSHSIG, which only members may use. */
-export type SignatureAlgorithm = 'ed25519' | 'sshsig';
+/** Plain Ed25519, or OpenSSH's SSHSIG, which only members may use. That of a passkey is an SSHSIG too, and only for a ballot. */
+export type SignatureAlgorithm = 'ed25519' | 'sshsig' | 'passkey';
 
 /** Fields that every payload has. */
 export interface PayloadHead {

@@ -83,6 +83,8 @@ export interface PolicySpec {
     readonly signedAuthor?: boolean;
     /** A pattern that some part of a proposal's reason must match. From app version 11 on. */
     readonly reason?: string;
+    /** How many approvals of a proposal may come from passkeys. Absent: none. From app version 12 on. */
+    readonly passkeys?: number;
   };
   readonly binding: BindingMode;
   /** `warn`: a matching change is admitted, with a warning about the votes that it would need. Absent: the policy is enforced. From app version 2 on. */

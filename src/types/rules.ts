@@ -136,6 +136,8 @@ export const SINCE_VERSION = {
   manyPolicies: 12,
   /** A key with the role `directory` freezes members who have left the company, and proposes their removal. */
   leavers: 12,
+  /** Members can vote with a passkey on their organisation's page, where a policy allows that. */
+  passkeys: 12,
 } as const;
 
 /** The rules of the last release. A chain with older rules can only be read, exported, verified, backed up and voted to newer ones. */

@@ -24,7 +24,7 @@ export const isDirectory = ({ roles }: Pick<Member, 'roles'>): boolean => roles.
 
 /** Pipelines have only the role `proposer`, and no directory lists them. */
 export const mayBeListed = ({ roles }: Member): boolean =>
-  roles.some((role) => role !== 'proposer' && role !== 'directory');
+  roles.some((role) => !['proposer', 'directory', 'page'].includes(role));
 
 /** Whether the directory, and nobody else, has frozen the key of this member. */
 export const isLeaver = ({ leavers = [] }: Pick<Organisation, 'leavers'>, name: string): boolean =>

@@ -1,7 +1,8 @@
 import type { Proposal, Requirement, RosterEntry, Vote } from '../../modules/proposals/types.ts';
 import type { OrgId } from '../../types/brand.ts';
 import type { ApproverGroup, Organisation, StepIn, Team } from '../../types/chain.ts';
-import { committeeOnly } from '../electors.ts';
+import { committeeOnly, voters } from '../electors.ts';
+import { capOf } from '../members/passkeys.ts';
 
 /** Names in a roster that no team and no member can have. */
 export const COMMITTEE = ':committee';
@@ -30,6 +31,8 @@ export const namesIn = ({ teams, members, author }: ApproverGroup): readonly str
   ...(author ? [AUTHOR] : []),
 ];
 
+export const terminalsOnly = (org: Organisation): Organisation => ({ ...org, members: voters(org) });
+
 export const committeeIds = (orgs: readonly Organisation[]): readonly string[] => voterIds(orgs.map(committeeOnly));
 
 /** The teams, with the committee in each one for which it has stepped in. */
@@ -48,14 +51,14 @@ export function withStepIns(
 export const namesPeople = ({ approvers, committee }: Pick<Requirement, 'approvers' | 'committee'>): boolean =>
   approvers !== undefined || committee === true;
 
-/** The voters behind each name in these requirements, sorted by name. */
+/** The voters behind each name in these requirements, sorted by name. Members without a terminal are among them only if passkeys are allowed. */
 export function rosterOf(
-  requirements: readonly Pick<Requirement, 'approvers' | 'committee'>[],
+  requirements: readonly Pick<Requirement, 'approvers' | 'committee' | 'passkeys'>[],
   orgs: readonly Organisation[],
   teams: readonly Team[],
   { org, member }: Pick<Proposal['requester'], 'org' | 'member'> = { org: null, member: null },
 ): readonly RosterEntry[] {
-  const voters = new Set(voterIds(orgs));
+  const able = new Set(voterIds(capOf(requirements) > 0 ? orgs : orgs.map(terminalsOnly)));
   const names = new Set(requirements.flatMap(({ approvers = [] }) => approvers.flatMap(namesIn)));
   if (requirements.some(({ committee }) => committee)) names.add(COMMITTEE);
   const known = [
@@ -65,7 +68,7 @@ export function rosterOf(
   ];
   return [...names].sort().map((name) => ({
     name,
-    members: (known.find((team) => team.name === name)?.members ?? [name]).filter((id) => voters.has(id)),
+    members: (known.find((team) => team.name === name)?.members ?? [name]).filter((id) => able.has(id)),
   }));
 }
 

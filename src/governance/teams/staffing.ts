@@ -1,10 +1,11 @@
 import { ChainError } from '../../errors/chain-error.ts';
 import type { Organisation, Team } from '../../types/chain.ts';
-import { approversText, countApprovers } from '../approvers.ts';
+import { approversText, countApprovers, seatsOf } from '../approvers.ts';
 import type { Person } from '../author.ts';
 import { electorsOf, isProposer, voters } from '../electors.ts';
 import type { Policy } from '../policy.ts';
-import { rosterOf, voterIds } from './roster.ts';
+import { rosterOf, terminalsOnly, voterIds } from './roster.ts';
+import { hasOnlyPasskey } from '../members/passkeys.ts';
 
 type NamedSpec = Pick<Policy, 'name' | 'spec'>;
 
@@ -87,7 +88,9 @@ export function checkNotNewlyFrozen(before: readonly string[], after: readonly s
 
 export const possibleAuthors = (orgs: readonly Organisation[]): readonly Person[] =>
   orgs.flatMap(({ name: org, members }) =>
-    members.flatMap((one) => (one.roles.includes('member') || isProposer(one) ? [{ org, member: one.name }] : [])),
+    members
+      .filter((one) => (one.roles.includes('member') && !hasOnlyPasskey(one)) || isProposer(one))
+      .map(({ name }) => ({ org, member: name })),
   );
 
 /** Whether a change of an author could be approved if everybody agreed. Without an author, nobody is excluded. */
@@ -108,7 +111,14 @@ export function approvableTest(
     if (author !== undefined && needsEveryOrg && isIndispensable(author)) return false;
     const requester = { user: '', org: null, member: null, ...author };
     const roster = rosterOf([require], orgs, teams, requester);
-    return !countApprovers({ ...proposal, requester, roster }, require).impossible;
+    if (countApprovers({ ...proposal, requester, roster }, require).impossible) return false;
+    if (require.passkeys === undefined) return true;
+    const terminals = {
+      ...proposal,
+      requester,
+      roster: rosterOf([require], orgs.map(terminalsOnly), teams, requester),
+    };
+    return countApprovers(terminals, require).fillable + require.passkeys >= seatsOf(require.approvers);
   };
 }
 

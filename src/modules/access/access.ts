@@ -1,6 +1,6 @@
 import { changeTitle } from '../../codec/change-title.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { isSamePerson, type Person } from '../../governance/author.ts';
+import { isAmongGone, isSamePerson, type Gone, type Person } from '../../governance/author.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { coversPolicies } from '../../governance/requirement.ts';
 import { ownerOf } from '../../governance/teams/owners.ts';
@@ -93,10 +93,10 @@ export function closingProblem(docs: ReadDocuments, access: Access, person: Pers
 }
 
 /** Call this after a key freeze or a change of the configuration. `gone`: the members whose signatures no longer count. */
-export function revokeAccesses(x: Execution, gone: readonly Person[]): void {
+export function revokeAccesses(x: Execution, gone: readonly Gone[]): void {
   for (const access of openAccesses(x.docs, x.timeMs)) {
     const { grant, approvers, requirements } = access;
-    const lostSigner = [grant, ...approvers].some((signer) => gone.some((person) => isSamePerson(signer, person)));
+    const lostSigner = [grant, ...approvers].some((signer) => isAmongGone(gone, signer));
     const leftTeam = approvers.some((approver) => approver.teams.some((team) => !actsForTeam(x.docs, approver, team)));
     if (lostSigner || leftTeam || lacksVotes(x, grant, requirements) || !isBoundToGrantee(x, grant))
       endAccess(x, access, 'revoked');

@@ -79,6 +79,7 @@ export function grantAccess(x: Execution, grant: AccessGrant, id: number): void 
     .map((vote) => ({
       org: vote.org,
       member: vote.member,
+      ...(vote.passkey && { passkey: vote.passkey }),
       teams: named.filter((team) => actsForTeam(x.docs, vote, team)),
     }));
   // An organisation may have lowered its threshold since `accessTerms`.

@@ -37,7 +37,7 @@ export interface Access {
   readonly reason: string;
   readonly requirements: readonly Pick<Requirement, 'policy' | 'policyDigest' | 'veto'>[];
   /** `teams`: those of its teams that a requirement names. */
-  readonly approvers: readonly (Pick<Vote, 'org' | 'member'> & { readonly teams: readonly string[] })[];
+  readonly approvers: readonly (Pick<Vote, 'org' | 'member' | 'passkey'> & { readonly teams: readonly string[] })[];
   readonly untilMs: number;
   /** Absent while it is open. `revoked`: a key, a role, a team, the user mapping or a policy that it rested on has changed. */
   readonly end?: 'expired' | 'closed' | 'revoked';

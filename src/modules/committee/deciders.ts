@@ -40,6 +40,9 @@ export function companyRequirement(
   return deciders === 'committee' ? requirement : ofEverybody;
 }
 
-/** A team decides with the votes that its policies ask for a change. It needs no ticket for that. */
+/** A team decides with the votes that its policies ask for a change. It needs no ticket for that, and no passkey can take part. */
 export const teamRequirements = (policies: readonly Policy[]): readonly Requirement[] =>
-  requirementsOf(policies).map(({ reason: _reason, ...votes }) => ({ ...votes, binding: 'strict' }));
+  requirementsOf(policies).map(({ reason: _reason, passkeys: _passkeys, ...votes }) => ({
+    ...votes,
+    binding: 'strict',
+  }));

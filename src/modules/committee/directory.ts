@@ -23,6 +23,7 @@ import { withoutSignatures } from '../proposals/signatures.ts';
 import type { Proposal } from '../proposals/types.ts';
 import { closeBreakGlassOf } from '../emergency/break-glass.ts';
 import type { DirectoryReportPayload } from './types.ts';
+import { withoutEndedPasskeys } from '../../governance/members/passkeys.ts';
 
 /**
  * Freezes all these members or none. Their unused approvals, their accesses and their break-glass end. Unlike an operator's freeze, this leaves
@@ -38,7 +39,7 @@ export function executeDirectoryReport(x: Execution, { org, member, leavers }: D
     if (reason !== undefined) throw new ChainError('GOVERNANCE_DIRECTORY_LIMIT', { member: name, reason });
     own = withLeaver(own, name, x.timeMs);
   }
-  x.docs.put(orgKey(org), { ...own, directoryRanMs: x.timeMs });
+  x.docs.put(orgKey(org), withoutEndedPasskeys({ ...own, directoryRanMs: x.timeMs }));
   for (const name of leavers) {
     const leaver = { org, member: name };
     voidApprovals(x, leaver);

@@ -79,6 +79,31 @@ export const committeeErrors = {
     () => 'the directory has already reported within the last 12 hours, and this report freezes nobody',
     'No action is needed.',
   ),
+  GOVERNANCE_PAGE_KEY: entry<{ owner: string }>(
+    403,
+    (p) => `the key of ${p.owner} has the role page, so it cannot sign this`,
+    'Sign with the key of a member. This key only runs the voting page.',
+  ),
+  GOVERNANCE_PASSKEY_LINK: entry<{ reason: string }>(
+    403,
+    (p) => `this link cannot add a passkey: ${p.reason}`,
+    'Make a new link with `kubectl chain keys passkey`. If you have no terminal, ask the colleague who invited you.',
+  ),
+  GOVERNANCE_PASSKEY_UNKNOWN: entry<{ member: string }>(
+    403,
+    (p) => `${p.member} has no valid passkey`,
+    "A passkey ends when its member's key is frozen or replaced, and when the page is frozen or moves. To add one, run `kubectl chain keys passkey`.",
+  ),
+  GOVERNANCE_PASSKEY_BALLOT: entry<{ proposal: number; reason: string }>(
+    403,
+    (p) => `a passkey cannot sign this ballot on proposal ${p.proposal}: ${p.reason}`,
+    'Vote in a terminal: kubectl chain vote.',
+  ),
+  GOVERNANCE_PASSKEY_CAP: entry<{ proposal: number; members: readonly string[] }>(
+    409,
+    (p) => `proposal ${p.proposal} allows no more approvals by passkey, after that of ${p.members.join(', ')}`,
+    'Approve it in a terminal. If you have none, ask a colleague who used a passkey to approve it again in a terminal, which frees the place.',
+  ),
   GOVERNANCE_SET_PENDING: entry<{ set: number }>(
     409,
     (p) => `the handover to validator set ${p.set} is not complete`,

@@ -4,6 +4,8 @@ import type {
   KeyFreezePayload,
   KeyRotationPayload,
   MemberKeyPayload,
+  PasskeyAddPayload,
+  PasskeyRemovePayload,
   EvidencePayload,
   ValidatorJoinPayload,
   HandoverPayload,
@@ -12,12 +14,14 @@ import type {
 } from './types.ts';
 import { ofMember, ofNode } from '../../schema/payload-base.ts';
 import {
+  base64,
   clusterId,
   count,
   hash,
   memberPublicKey,
   memberSignatureText,
   name,
+  passkey,
   publicKey,
   signatureText,
   signedBytesText,
@@ -29,6 +33,7 @@ import {
 import {
   EXEMPTION_DELAY_MAX_MS,
   NOTE_MAX,
+  PASSKEY_SIGNATURE_BYTES_MAX,
   USER_MAX,
   DESCRIPTOR_MAX,
   STEP_IN_MS_MAX,
@@ -40,6 +45,7 @@ import {
   committeeSchema,
   votedMemberSchema,
   paramsSchema,
+  passkeyLinkSchema,
   configPolicySchema,
   replicaAddressesSchema,
 } from '../../schema/chain.ts';
@@ -72,6 +78,16 @@ const directoryReport: z.ZodType<DirectoryReportPayload> = z.strictObject({
   listed: positive,
   leavers: z.array(name).max(LEAVERS_MAX),
 });
+
+const enrolment = { link: passkeyLinkSchema, proof: base64((PASSKEY_SIGNATURE_BYTES_MAX / 3) * 4) };
+
+const passkeyAdd: z.ZodType<PasskeyAddPayload> = z.strictObject({
+  ...ofMember('passkey-add'),
+  ...enrolment,
+  key: passkey,
+});
+
+const passkeyRemove: z.ZodType<PasskeyRemovePayload> = z.strictObject(ofMember('passkey-remove'));
 
 const signedStatement = z.strictObject({ bytes: signedBytesText, signature: signatureText });
 
@@ -132,6 +148,8 @@ export const transactions = {
   'member-key': { schema: memberKey, indexes: noIndexes },
   'key-freeze': { schema: keyFreeze, indexes: noIndexes },
   'directory-report': { schema: directoryReport, indexes: noIndexes },
+  'passkey-add': { schema: passkeyAdd, indexes: noIndexes },
+  'passkey-remove': { schema: passkeyRemove, indexes: noIndexes },
   'validator-join': { schema: validatorJoin, indexes: noIndexes },
   'replica-admit': { schema: replicaAdmit, indexes: noIndexes },
   'replica-leave': { schema: replicaLeave, indexes: noIndexes },
@@ -170,6 +188,7 @@ export const configChanges = {
     org: orgId,
     member: votedMemberSchema,
     replaces: hash.nullable(),
+    invitation: z.strictObject(enrolment).exactOptional(),
   }),
   'member-delete': z.strictObject({ type: z.literal('member-delete'), org: orgId, name, replaces: hash }),
   'member-thaw': z.strictObject({ type: z.literal('member-thaw'), org: orgId, name, replaces: hash }),

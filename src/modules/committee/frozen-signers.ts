@@ -7,7 +7,7 @@ import { checkRole, memberOf, organisation, userBindingOf } from '../../executio
 import type { ReadDocuments } from '../../execution/documents.ts';
 import type { Execution } from '../../execution/execution.ts';
 import type { SignerRule } from '../../execution/kind.ts';
-import { byDirectory, byMember } from '../../execution/signers.ts';
+import { byMember, byService } from '../../execution/signers.ts';
 import { isSamePerson, type Person } from '../../governance/author.ts';
 import { committeeOf } from '../../governance/electors.ts';
 import { frozenVotersHeard, mayObject } from '../../governance/members/frozen-voters.ts';
@@ -18,6 +18,10 @@ import type { Organisation } from '../../types/chain.ts';
 import type { MemberPayload } from '../../types/payload-base.ts';
 import { liveProposalIds, readProposal } from '../proposals/proposals.ts';
 import type { BallotPayload, Proposal, ProposalPayload } from '../proposals/types.ts';
+import { isPage } from '../../governance/members/passkeys.ts';
+import { refuseLink } from './passkeys/enrolment.ts';
+import { checkInvitation, invitedIn } from './passkeys/invitations.ts';
+import { byPasskey } from './passkeys/signers.ts';
 
 function byMemberOrHeard<P extends MemberPayload>(
   isHeard: (docs: ReadDocuments, org: Organisation, payload: P) => boolean,
@@ -35,7 +39,7 @@ function byMemberOrHeard<P extends MemberPayload>(
 }
 
 /** A frozen key signs only an approval that will count, or a rejection that ends the proposal. */
-export const byVoter = byMemberOrHeard<BallotPayload>((docs, org, ballot) => {
+const byTerminalKey = byMemberOrHeard<BallotPayload>((docs, org, ballot) => {
   const proposal = readProposal(docs, ballot.proposal);
   if (proposal?.termsHash !== ballot.termsHash) return false;
   if (ballot.choice === 'reject') return proposal.state === 'APPROVED' && mayObject(org, proposal, ballot.member);
@@ -45,6 +49,12 @@ export const byVoter = byMemberOrHeard<BallotPayload>((docs, org, ballot) => {
     frozenVotersHeard(org, proposal).some(({ name }) => name === ballot.member)
   );
 });
+
+export const byVoter: SignerRule<BallotPayload> = {
+  isMember: true,
+  find: (docs, validators, ballot) =>
+    (ballot.alg === 'passkey' ? byPasskey : byTerminalKey).find(docs, validators, ballot),
+};
 
 /** The one member whom the proposal removes, if it does nothing else but delete user mappings. */
 function removedBy({ org, config, release }: ProposalPayload): Person | undefined {
@@ -82,13 +92,14 @@ const byFrozenProposer = byMemberOrHeard<ProposalPayload>((docs, org, payload) =
 export const byProposer: SignerRule<ProposalPayload> = {
   isMember: true,
   find(docs, validators, payload) {
-    if (!isDirectory(memberOf(docs, payload.org, payload.member)))
-      return byFrozenProposer.find(docs, validators, payload);
+    const proposer = memberOf(docs, payload.org, payload.member);
+    if (isPage(proposer)) return byService.find(docs, validators, payload);
+    if (!isDirectory(proposer)) return byFrozenProposer.find(docs, validators, payload);
     const subject = removedBy(payload);
     const isFrozen = subject !== undefined && memberOf(docs, subject.org, subject.member).frozen === true;
     if (!isFrozen || hasProposed(docs, payload, subject))
       throw new ChainError('GOVERNANCE_DIRECTORY_KEY', { owner: idOf(payload) });
-    return byDirectory.find(docs, validators, payload);
+    return byService.find(docs, validators, payload);
   },
 };
 
@@ -99,6 +110,9 @@ export const byProposer: SignerRule<ProposalPayload> = {
 export function checkProposer(x: Execution, payload: ProposalPayload): void {
   const { org, member, config } = payload;
   const proposer = memberOf(x.docs, org, member);
+  if (isPage(proposer)) return checkInvitation(x, payload);
+  // A review says who has invited the newcomer, so no invitation may go unchecked.
+  if (invitedIn(config) !== undefined) throw refuseLink('only the page proposes an invitation');
   if (!isDirectory(proposer)) checkRole(x.docs, org, member, 'member', 'proposer');
   if (!isDirectory(proposer) && proposer.frozen !== true) return;
   const code = isDirectory(proposer) ? 'GOVERNANCE_DIRECTORY_KEY' : 'GOVERNANCE_KEY_FROZEN';

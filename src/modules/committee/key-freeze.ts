@@ -13,6 +13,7 @@ import { liveProposalIds, othersOfRelease, proposalById, saveProposal } from '..
 import { recount, revokeIfLost, settle } from '../proposals/settle.ts';
 import { isLeaver } from '../../governance/members/leavers.ts';
 import { checkAbleToVote } from './able-to-vote.ts';
+import { isPage, withoutEndedPasskeys } from '../../governance/members/passkeys.ts';
 
 /**
  * Nothing that the key signs counts any more, and neither do its ballots where the approval is not used yet. Its brake and its break-glass end. Only a
@@ -31,16 +32,20 @@ export function executeKeyFreeze(x: Execution, { org, member, who }: KeyFreezePa
   if (wasFrozen && (earlier === undefined || earlier.by === member))
     throw new ChainError('GOVERNANCE_KEY_FROZEN', { owner });
   const isOneWord = !wasFrozen && who !== member && x.appVersion >= SINCE_VERSION.recusal;
-  x.docs.put(orgKey(org), {
+  const after = {
     ...own,
     members: own.members.map((other): Member => (other.name === who ? { ...other, frozen: true } : other)),
     ...(leavers && { leavers: leavers.filter((leaver) => leaver.member !== who) }),
     ...(isOneWord && { freezes: [...freezes, { member: who, by: member }] }),
     ...(wasFrozen && { freezes: freezes.filter((freeze) => freeze !== earlier) }),
-  });
+  };
+  x.docs.put(orgKey(org), withoutEndedPasskeys(after));
   checkAbleToVote(x, before, `freeze the key of ${owner}`);
   if (x.appVersion < SINCE_VERSION.signedAuthors) dropVotesAndClaims(x, org, who);
   else recount(x, [{ org, member: who }], isOneWord ? { org, member } : undefined);
+  // Whoever controlled the page may have forged the ballot of any passkey.
+  const passkeys = own.members.map(({ name }) => ({ org, member: name, passkey: true as const }));
+  if (isPage(memberOf(x.docs, org, who))) recount(x, passkeys);
   endBrakeOf(x, org, who);
   closeBreakGlassOf(x, { org, member: who });
   return done();

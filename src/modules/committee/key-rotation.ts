@@ -13,6 +13,7 @@ import { noteFormerKey } from './member-keys.ts';
 import { noteRotation } from './validators/node-rotations.ts';
 import { isReplicated, KEYS_ARE_SHARED } from './validators/replicas.ts';
 import { changeSet } from './validators/validator-sets.ts';
+import { withoutEndedPasskeys } from '../../governance/members/passkeys.ts';
 
 const DOMAIN = utf8Encode('kubectl-chain/key-rotation/v1\0');
 
@@ -80,7 +81,7 @@ export function executeMemberKey(x: Execution, payload: MemberKeyPayload): Outco
   if (org === undefined) throw refuse('the organisation does not exist');
   noteFormerKey(x, name, member);
   const members = org.members.map((other): Member => (other.name === who ? { ...other, key: to } : other));
-  x.docs.put(orgKey(name), { ...org, members });
+  x.docs.put(orgKey(name), withoutEndedPasskeys({ ...org, members }));
   return done();
 }
 

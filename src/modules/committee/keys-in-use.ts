@@ -12,6 +12,7 @@ export function keysInUse(x: Execution, except?: Member): Pick<ReadonlySet<strin
   const orgs = [...organisations(x.docs), ...joiners.map(({ organisation }) => organisation)];
   const members = orgs.flatMap((org) => org.members).filter((member) => member !== except);
   const nodes = [...newestSet(x.docs).validators, ...joiners.map(({ validator }) => validator)];
-  const used = new Set([...members.map(({ key }) => keyMaterialOf(key)), ...nodes.flatMap(keysOf)]);
+  const passkeys = orgs.flatMap((org) => org.passkeys ?? []);
+  const used = new Set([...[...members, ...passkeys].map(({ key }) => keyMaterialOf(key)), ...nodes.flatMap(keysOf)]);
   return { has: (key) => used.has(keyMaterialOf(key)) };
 }

@@ -2,7 +2,7 @@ import { needsSshsig } from '../../codec/ssh-key.ts';
 import { hasZoneFields } from '../../ledger/genesis-rules.ts';
 import type { SignerRule, MempoolCheck, Kinds, DueRules } from '../../execution/kind.ts';
 import type { KeyFreezePayload, ValidatorJoinPayload } from './types.ts';
-import { byDirectory, byMember, byNode } from '../../execution/signers.ts';
+import { byMember, byNode, byService } from '../../execution/signers.ts';
 import { putExemptions } from './exemptions.ts';
 import { exemptionDeciders } from './team-exemptions.ts';
 import { freezingKey } from './member-keys.ts';
@@ -29,6 +29,9 @@ import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
 import { executeReplicaAdmit, executeReplicaLeave, putReplicas } from './validators/replicas.ts';
 import { endStepIn, stepIn } from './step-in.ts';
 import { deleteTeam, putTeam } from './teams.ts';
+import { isPage } from '../../governance/members/passkeys.ts';
+import { isPasskey } from '../../types/passkey.ts';
+import { executePasskeyAdd, executePasskeyRemove } from './passkeys/enrolment.ts';
 
 /** Binaries that know only 23 validators read no longer note of a handover, and no longer list of organisations. */
 const OLDER_NOTE_MAX = 8_192;
@@ -92,12 +95,30 @@ export const transactions = {
   },
   'directory-report': {
     since: SINCE_VERSION.leavers,
-    signer: byDirectory,
+    signer: byService,
     lane: 'reserved',
     isSentByAllNodes: false,
     naturalKey: (p) => [p.org, p.member, p.notAfterMs, ...p.leavers],
     check: 'execute',
     execute: executeDirectoryReport,
+  },
+  'passkey-add': {
+    since: SINCE_VERSION.passkeys,
+    signer: byService,
+    lane: 'normal',
+    isSentByAllNodes: false,
+    naturalKey: (p) => [p.org, p.link.member, p.link.notAfterMs],
+    check: 'execute',
+    execute: executePasskeyAdd,
+  },
+  'passkey-remove': {
+    since: SINCE_VERSION.passkeys,
+    signer: byMember,
+    lane: 'reserved',
+    isSentByAllNodes: false,
+    naturalKey: (p) => [p.org, p.member, p.notAfterMs],
+    check: 'execute',
+    execute: executePasskeyRemove,
   },
   'validator-join': {
     since: 1,
@@ -205,7 +226,8 @@ export const configChanges = {
     apply: deleteUserBinding,
   },
   'member-put': {
-    since: ({ member }) => {
+    since: ({ member, invitation }) => {
+      if (isPage(member) || isPasskey(member.key) || invitation !== undefined) return SINCE_VERSION.passkeys;
       if (member.chat !== undefined) return SINCE_VERSION.teams;
       if (isDirectory(member)) return SINCE_VERSION.leavers;
       if (needsSshsig(member.key)) return SINCE_VERSION.sshSignatures;

@@ -14,6 +14,7 @@ import type { OrgId } from '../../types/brand.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { organisation } from '../../execution/active-config.ts';
 import { checkNamesUnused, pruneTeams } from './teams.ts';
+import { hasOnlyPasskey, isPage, withoutEndedPasskeys } from '../../governance/members/passkeys.ts';
 
 export function putMember(x: Execution, change: MemberPut): void {
   const { org, member: proposed, replaces } = change;
@@ -28,12 +29,14 @@ export function putMember(x: Execution, change: MemberPut): void {
   const remedy = isLeaver(owner, member.name) ? 'thaw it first, with propose member --thaw' : 'propose a new one';
   if (before !== undefined && !keepsKey && isCompromised(x.docs, org, before, member.key))
     throw invalidConfig('member-put', `the key of ${org}/${member.name} is frozen: ${remedy}`);
-  if (!x.chain.isRegistrableKey(member.key)) throw invalidConfig('member-put', 'the key is not a valid public key');
+  if (!hasOnlyPasskey(member) && !x.chain.isRegistrableKey(member.key))
+    throw invalidConfig('member-put', 'the key is not a valid public key');
   if (keysInUse(x, before).has(member.key)) throw invalidConfig('member-put', 'the key is already in use');
   const members = [...owner.members.filter((other) => other !== before), member].sort((a, b) =>
     a.name < b.name ? -1 : 1,
   );
   if (members.length > MEMBERS_MAX) throw invalidConfig('member-put', `${org} already has ${MEMBERS_MAX} members`);
+  if (members.filter(isPage).length > 1) throw invalidConfig('member-put', `${org} already has a page`);
   putOrganisation(x, { ...owner, members });
   if (before?.key !== member.key) forgetFormerKeys(x, org, member.name);
 }
@@ -85,7 +88,7 @@ function putOrganisation(x: Execution, org: Organisation): void {
   }
   // A later member of the same name must inherit no seat.
   const committee = org.committee?.filter((name) => isVoter(org, name));
-  x.docs.put(orgKey(org.name), { ...org, ...(committee && { committee }) });
+  x.docs.put(orgKey(org.name), withoutEndedPasskeys({ ...org, ...(committee && { committee }) }));
   pruneTeams(x);
 }
 

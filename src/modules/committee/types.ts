@@ -9,6 +9,7 @@ import type {
   Team,
   Validator,
 } from '../../types/chain.ts';
+import type { Enrolment } from '../../types/passkey.ts';
 
 export type NodeKeyPurpose = 'tx' | 'checkpoint' | 'tls';
 
@@ -28,6 +29,17 @@ export interface MemberKeyPayload extends MemberPayload {
   readonly to: PublicKeyHex;
   /** Signature of the new key over `rotationBytes`, standard base64. */
   readonly proof: string;
+}
+
+/** Signed by the page. Its `notAfterMs` is that of the link. Natural key (org, member of the link, notAfterMs). From app version 12 on. */
+export interface PasskeyAddPayload extends MemberPayload, Enrolment {
+  readonly kind: 'passkey-add';
+  readonly key: PublicKeyHex;
+}
+
+/** Ends the signer's own passkey. Natural key (org, member, notAfterMs). From app version 12 on. */
+export interface PasskeyRemovePayload extends MemberPayload {
+  readonly kind: 'passkey-remove';
 }
 
 /**
@@ -104,6 +116,8 @@ declare module '../../types/transaction.ts' {
     'key-rotation': KeyRotationPayload;
     'member-key': MemberKeyPayload;
     'key-freeze': KeyFreezePayload;
+    'passkey-add': PasskeyAddPayload;
+    'passkey-remove': PasskeyRemovePayload;
     'directory-report': DirectoryReportPayload;
     'validator-join': ValidatorJoinPayload;
     'replica-admit': ReplicaAdmitPayload;
@@ -144,6 +158,8 @@ declare module '../../types/config-change.ts' {
       readonly org: OrgId;
       readonly member: Member;
       readonly replaces: Hash | null;
+      /** Only in a proposal of the page, for somebody without a terminal. From app version 12 on. */
+      readonly invitation?: Enrolment;
     };
     'member-delete': {
       readonly type: 'member-delete';

@@ -10,7 +10,7 @@ import { isSamePerson } from '../../governance/author.ts';
 import { currentVotes } from '../../governance/progress/later-votes.ts';
 import { afterObjections } from '../../governance/members/frozen-voters.ts';
 import { isUntouched } from '../../governance/transitions.ts';
-import { checkRole, organisation } from '../../execution/active-config.ts';
+import { checkRole, memberOf, organisation } from '../../execution/active-config.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
 import { demotes } from '../committee/member-keys.ts';
@@ -22,6 +22,9 @@ import { canBeStopped } from './stop.ts';
 import { idOf, isOnRoster, rosterAtApproval } from '../../governance/teams/roster.ts';
 import { lacksReason, patternsOf, reasonText } from '../../governance/reasons/required.ts';
 import { ballotRefusal } from '../../governance/members/ballot-refusal.ts';
+import { originOf } from '../../codec/passkey.ts';
+import { nextSequence, pageOf, passkeyOfMember, passkeyRefusal } from '../../governance/members/passkeys.ts';
+import type { DecodedTransaction } from '../../ledger/transaction.ts';
 
 /**
  * The most ballots that a proposal stores for one organisation. Even with reasons of full length, the ballots of 23
@@ -32,12 +35,14 @@ const BALLOTS_PER_ORG_MAX = 16;
 const BALLOTS_MAX = BALLOTS_PER_ORG_MAX * EMBEDDED_VALIDATORS_MAX;
 
 /** Executes one member's ballot. It replaces any earlier ballot of that member on the same proposal. */
-export function executeBallot(x: Execution, payload: BallotPayload, leaf: LeafIndex): Outcome {
+export function executeBallot(x: Execution, payload: BallotPayload, leaf: LeafIndex, tx: DecodedTransaction): Outcome {
   const { org, member, sequence, choice, reason } = payload;
   checkRole(x.docs, org, member, 'member');
   const proposal = proposalById(x, payload.proposal);
   checkBallot(x, proposal, payload);
-  const vote = { org, member, choice, sequence, reason, atMs: x.timeMs, leaf };
+  const passkey = payload.alg === 'passkey';
+  if (passkey) checkPasskey(x, proposal, payload, tx.signature);
+  const vote = { org, member, choice, sequence, reason, atMs: x.timeMs, leaf, ...(passkey && { passkey }) };
   if (canBeStopped(x, proposal)) countLater(x, proposal, vote);
   else count(x, proposal, vote);
   return done(proposal.id);
@@ -115,4 +120,16 @@ function checkBallot(x: Execution, proposal: Proposal, payload: BallotPayload): 
   if (last === sequence) throw new ChainError('GOVERNANCE_BALLOT_REPEATED', { proposal: id, sequence });
   if (last !== undefined && sequence < last)
     throw new ChainError('GOVERNANCE_BALLOT_SUPERSEDED', { proposal: id, sequence, last });
+}
+
+function checkPasskey(x: Execution, proposal: Proposal, ballot: BallotPayload, signature: Uint8Array): void {
+  const refusal = passkeyRefusal(proposal, ballot, ballot.choice);
+  if (refusal !== undefined) throw refusal;
+  const refuse = (reason: string): ChainError =>
+    new ChainError('GOVERNANCE_PASSKEY_BALLOT', { proposal: proposal.id, reason });
+  if (ballot.sequence !== nextSequence(proposal, ballot)) throw refuse('it does not have the next number');
+  // The signature already names the right host, but another port of it may be another program.
+  const own = organisation(x.docs, ballot.org) as Organisation;
+  const key = passkeyOfMember(own, memberOf(x.docs, ballot.org, ballot.member)) ?? '';
+  if (originOf(key, signature) !== pageOf(own)?.url) throw refuse('it was signed for another page');
 }

@@ -155,6 +155,7 @@ const claim: z.ZodType<ClaimPayload> = z
 
 const ballot: z.ZodType<BallotPayload> = z.strictObject({
   ...ofMember('ballot'),
+  alg: z.enum(['ed25519', 'sshsig', 'passkey']),
   proposal: positive,
   sequence: count,
   choice: z.enum(['approve', 'reject', 'abstain']),

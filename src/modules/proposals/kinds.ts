@@ -55,11 +55,12 @@ export const transactions = {
     execute: executeClaim,
   },
   ballot: {
-    since: 1,
+    since: ({ alg }) => (alg === 'passkey' ? SINCE_VERSION.passkeys : 1),
     signer: byVoter,
     lane: 'reserved',
     isSentByAllNodes: false,
-    naturalKey: (p) => [p.proposal, p.org, p.member, p.sequence],
+    // A refused ballot from a terminal keeps its number, and a passkey cannot choose another one.
+    naturalKey: (p) => [p.proposal, p.org, p.member, p.sequence, ...(p.alg === 'passkey' ? [p.alg] : [])],
     check: 'execute',
     execute: executeBallot,
   },

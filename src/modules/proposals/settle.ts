@@ -7,7 +7,7 @@ import type { OrgId } from '../../types/brand.ts';
 import type { Proposal } from './types.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { isChainError } from '../../errors/chain-error.ts';
-import { isSamePerson, type Person } from '../../governance/author.ts';
+import { isAmongGone, type Gone, type Person } from '../../governance/author.ts';
 import { formerSigners, frozenVoters, hasCommittee } from '../../governance/electors.ts';
 import { awaitsObjections, OBJECTION_PERIOD_MS } from '../../governance/members/frozen-voters.ts';
 import { countRequirement, tally, type Verdict } from '../../governance/tally.ts';
@@ -186,7 +186,7 @@ export function enforce(x: Execution, proposal: Proposal): Proposal {
  * Counts the live proposals again, using each organisation's current rule and ignoring the signatures of the members in
  * `gone`. `freezer` is given if one member has frozen their keys without a vote.
  */
-export function recount(x: Execution, gone: readonly Person[], freezer?: Person): void {
+export function recount(x: Execution, gone: readonly Gone[], freezer?: Person): void {
   revokeAccesses(x, gone);
   // Update the signatures of all proposals before counting any, because the proposals of a release are counted
   // together.
@@ -207,12 +207,11 @@ export function recount(x: Execution, gone: readonly Person[], freezer?: Person)
  * The rights to retry and to run tests outlast their proposal, so ended proposals are counted again too. We do not mark
  * their ballots, because their evidence must not change.
  */
-function recountRollouts(x: Execution, gone: readonly Person[]): void {
+function recountRollouts(x: Execution, gone: readonly Gone[]): void {
   for (const id of endedProposalIds(x)) {
     const proposal = rolloutOf(x.docs, id) && readProposal(x.docs, id);
     if (proposal === undefined || !canBeStopped(x, proposal)) continue;
-    if (signersOf(proposal).some((signer) => gone.some((one) => isSamePerson(one, signer))))
-      stopIfLost(x, proposal, gone);
+    if (signersOf(proposal).some((signer) => isAmongGone(gone, signer))) stopIfLost(x, proposal, gone);
   }
 }
 
@@ -241,7 +240,7 @@ export function revokeIfLost(x: Execution, proposal: Proposal): Proposal {
  * Stops an approval that is already in use if it no longer has the votes that it needs, ignoring the signatures of
  * `gone`. `by` is the member who has just voted.
  */
-export function stopIfLost(x: Execution, proposal: Proposal, gone: readonly Person[], by?: string): Proposal {
+export function stopIfLost(x: Execution, proposal: Proposal, gone: readonly Gone[], by?: string): Proposal {
   if (verdictOn(x, asCountedNow(x, proposal, gone)).kind === 'approved') return proposal;
   return endApproval(x, proposal, { code: 'GOVERNANCE_APPROVAL_IMPOSSIBLE', ...(by !== undefined && { by }) });
 }

@@ -1,6 +1,6 @@
 import type { Claim, Proposal, Vote } from './types.ts';
 import { canonicalText } from '../../codec/index.ts';
-import { isSamePerson, type Person, countsOnlySignatures } from '../../governance/author.ts';
+import { isAmongGone, type Gone, type Person, countsOnlySignatures } from '../../governance/author.ts';
 import { ignoresFreezesOf, thresholdsFor } from '../../governance/members/recusal.ts';
 import { currentVotes } from '../../governance/progress/later-votes.ts';
 import { organisation, organisations } from '../../execution/active-config.ts';
@@ -12,7 +12,7 @@ import { withCurrentRoster } from './roster.ts';
  * Brings up to date, in the live proposals, how many signatures each organisation needs and who is in its teams, and voids the signatures of these
  * members. Returns the ids of the proposals that must be counted again. From app version 7 on.
  */
-export function updateSignatures(x: Execution, gone: readonly Person[], freezer?: Person): readonly number[] {
+export function updateSignatures(x: Execution, gone: readonly Gone[], freezer?: Person): readonly number[] {
   const orgs = organisations(x.docs);
   return liveProposalIds(x.docs).filter((id) => {
     const proposal = proposalById(x, id);
@@ -30,7 +30,7 @@ export function updateSignatures(x: Execution, gone: readonly Person[], freezer?
 export const signersOf = (proposal: Proposal): readonly Person[] => [...currentVotes(proposal), ...proposal.claims];
 
 /** An approval that has begun, with its later ballots and today's members: nothing updates it once it has ended. */
-export function asCountedNow(x: Execution, proposal: Proposal, gone: readonly Person[]): Proposal {
+export function asCountedNow(x: Execution, proposal: Proposal, gone: readonly Gone[]): Proposal {
   const hasLost = ({ org, member, nonVoting }: Person & Pick<Claim, 'nonVoting'>): boolean => {
     const now = organisation(x.docs, org)?.members.find(({ name }) => name === member);
     if (now === undefined || now.frozen === true) return true;
@@ -46,10 +46,9 @@ const electorateText = ({ thresholds, roster }: Proposal): string =>
   canonicalText([thresholds ?? null, roster ?? null]);
 
 /** The same object if none of them has signed anything. */
-export function withoutSignatures(proposal: Proposal, gone: readonly Person[]): Proposal {
+export function withoutSignatures(proposal: Proposal, gone: readonly Gone[]): Proposal {
   const { votes, laterVotes, claims, withdrawnClaims } = proposal;
-  const isGone = (mark: Vote | Claim): boolean =>
-    mark.frozen !== true && gone.some((person) => isSamePerson(person, mark));
+  const isGone = (mark: Vote | Claim): boolean => mark.frozen !== true && isAmongGone(gone, mark);
   if (![...votes, ...(laterVotes ?? []), ...claims, ...withdrawnClaims].some(isGone)) return proposal;
   const marked = <T extends Vote | Claim>(mark: T): T => (isGone(mark) ? { ...mark, frozen: true } : mark);
   // A thief must not exclude the organisation from a vote that goes on, or use up the numbers of the owner.

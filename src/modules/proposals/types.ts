@@ -134,6 +134,8 @@ export interface Requirement {
   readonly signedAuthor?: true;
   /** A pattern that the reason of the proposal must match. From app version 11 on. */
   readonly reason?: string;
+  /** How many approvals may come from passkeys; the lowest of a proposal holds. From app version 12 on. */
+  readonly passkeys?: number;
   /** Organisations that the proposal would remove: they do not count. */
   readonly excludedOrgs?: readonly OrgId[];
   /** The member (`ORG/NAME`) whom the proposal removes, demotes or gives another key. From app version 9 on, as are the next two. */
@@ -153,6 +155,8 @@ export interface Vote {
   readonly reason: string;
   readonly atMs: number;
   readonly leaf: LeafIndex;
+  /** It was signed on the page, by a passkey. From app version 12 on. */
+  readonly passkey?: true;
   /** The ballot does not count: its key was frozen afterwards or, from app version 7 on, a vote took the key or the role away. */
   readonly frozen?: true;
 }

@@ -128,6 +128,8 @@ const TRANSACTION_VIEWS: { readonly [K in Payload['kind']]: TransactionView<Extr
     }),
     'key-rotation': listed(['ROTATE'], ['keys'], ({ purpose }) => ({ name: purpose })),
     'member-key': listed(['ROTATE'], ['members'], ({ member }) => ({ name: member })),
+    'passkey-add': listed(['ENROL'], ['passkeys'], ({ link }) => ({ name: link.member })),
+    'passkey-remove': listed(['REMOVE'], ['passkeys'], ({ member }) => ({ name: member })),
     brake: listed(['BRAKE'], ['clusters'], ({ clusters, reason }) => ({ name: clusters.join(','), reason })),
     'key-freeze': listed(['FREEZE'], ['members'], ({ who }) => ({ name: who })),
     'directory-report': listed(['SYNC', 'FREEZE'], ['members'], ({ listed: logins, leavers }) => ({

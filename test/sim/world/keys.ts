@@ -33,6 +33,7 @@ export class SimKeys {
       return secret !== undefined && signed(secret, message).equals(signature);
     },
     verifySshsig: () => false,
+    verifyPasskey: () => false,
     verifyZip215: () => false,
     isRegistrableKey: () => true,
   };

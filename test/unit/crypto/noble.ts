@@ -5,6 +5,7 @@ import { sshsigVerifier } from '../../../src/crypto/sshsig.ts';
 import type { CryptoBackend, VerifyEd25519 } from '../../../src/ports/crypto.ts';
 import { publicKeyBytes } from '../../../src/crypto/public-key.ts';
 import { isRegistrableKey } from '../../../src/crypto/registrable-key.ts';
+import { verifyPasskey } from '../../../src/crypto/passkey.ts';
 
 const { Point } = ed25519;
 const ORDER = Point.Fn.ORDER;
@@ -52,5 +53,6 @@ export const nobleBackend: CryptoBackend = {
   hmacSha256: (key, message) => hmac(sha256, key, message),
   verifyEd25519,
   verifySshsig: sshsigVerifier(verifyEd25519),
+  verifyPasskey,
   isRegistrableKey,
 };
