@@ -9,11 +9,13 @@ export type Person = Pick<Vote, 'org' | 'member'>;
 export const isSamePerson = (a: Proposal['requester'] | Person, b: Person): boolean =>
   a.org === b.org && a.member === b.member;
 
-/** A member whose signatures count no more. With `passkey`, that holds only for those of the passkey. */
+/** A member whose signatures count no more. With `passkey`, that holds only for the approvals of the passkey: without its rejection, an older approval might count again. */
 export type Gone = Pick<Vote, 'org' | 'member' | 'passkey'>;
 
-export const isAmongGone = (gone: readonly Gone[], signer: Gone): boolean =>
-  gone.some((one) => isSamePerson(one, signer) && (one.passkey !== true || signer.passkey === true));
+export const isAmongGone = (gone: readonly Gone[], signer: Gone & Partial<Pick<Vote, 'choice'>>): boolean =>
+  gone.some(
+    (one) => isSamePerson(one, signer) && (!one.passkey || (signer.passkey === true && signer.choice !== 'reject')),
+  );
 
 /**
  * The organisations of a proposal's authors: the requester's by its user mapping (a service account's is its owner), and

@@ -10,6 +10,7 @@ import type { Sender } from '../ports/admission-ledger.ts';
 import { INCIDENT_MS_MAX } from '../schema/limits.ts';
 import type { Sha256 } from '../ports/crypto.ts';
 import type { ChangeAttributes } from '../types/change.ts';
+import { hasOnlyPasskey } from '../governance/members/passkeys.ts';
 
 /** Undefined unless the user of the request is mapped to a member who can sign. No block calls this. */
 export function senderOf(
@@ -22,7 +23,7 @@ export function senderOf(
   const member = binding && organisation(docs, binding.org)?.members.find(({ name }) => name === binding.member);
   if (binding === undefined || member === undefined || member.frozen === true) return undefined;
   const { name, roles } = member;
-  const mayPropose = roles.includes('member') || roles.includes('proposer');
+  const mayPropose = (roles.includes('member') && !hasOnlyPasskey(member)) || roles.includes('proposer');
   const sender = { org: binding.org, member: name, isOnCall: roles.includes('emergency'), mayPropose };
   return sender.isOnCall ? { ...sender, ...breakGlassFacts(docs, sender, request, timeMs) } : sender;
 }

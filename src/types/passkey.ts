@@ -1,6 +1,6 @@
 import type { PublicKeyHex } from './brand.ts';
 
-/** Lets whoever opens it enrol one passkey for `member`. That is its signer, or somebody without a terminal whom the signer invites. */
+/** Lets whoever opens it offer one passkey for `member`. That is its signer, who must confirm it, or somebody without a terminal, who needs a vote. */
 export interface PasskeyLink {
   readonly by: string;
   readonly member: string;
@@ -22,7 +22,7 @@ export interface Enrolment {
 export interface AddedPasskey {
   readonly member: string;
   readonly key: PublicKeyHex;
-  /** The terminal key that signed the link. The passkey ends with it. */
+  /** The terminal key that confirmed it. The passkey ends with it. */
   readonly by: PublicKeyHex;
   readonly sinceMs: number;
 }

@@ -61,10 +61,14 @@ export function passkeyRefusal(proposal: Proposal, person: Person, choice: Ballo
   if (without !== undefined) return refuse(`policy ${without.policy} does not allow passkeys`);
   // An abstention could lift a rejection, and the cap would not count it.
   if (choice === 'abstain') return refuse('a passkey can only approve or reject');
-  const members = votes
-    .filter((vote) => vote.passkey && vote.choice === 'approve' && !vote.frozen && !isBy(vote, person))
+  if (choice === 'reject') return undefined;
+  const counted = votes.filter(({ frozen }) => frozen !== true);
+  if (counted.some((vote) => isBy(vote, person) && !vote.passkey))
+    return refuse(`${person.member} has already voted in a terminal`);
+  const members = counted
+    .filter((vote) => vote.passkey && vote.choice === 'approve' && !isBy(vote, person))
     .map(({ member }) => member);
-  if (choice === 'reject' || members.length < passkeyCap(proposal)) return undefined;
+  if (members.length < passkeyCap(proposal)) return undefined;
   return new ChainError('GOVERNANCE_PASSKEY_CAP', { proposal: id, members });
 }
 

@@ -5,6 +5,7 @@ import type {
   KeyRotationPayload,
   MemberKeyPayload,
   PasskeyAddPayload,
+  PasskeyOfferPayload,
   PasskeyRemovePayload,
   EvidencePayload,
   ValidatorJoinPayload,
@@ -81,11 +82,13 @@ const directoryReport: z.ZodType<DirectoryReportPayload> = z.strictObject({
 
 const enrolment = { link: passkeyLinkSchema, proof: base64((PASSKEY_SIGNATURE_BYTES_MAX / 3) * 4) };
 
-const passkeyAdd: z.ZodType<PasskeyAddPayload> = z.strictObject({
-  ...ofMember('passkey-add'),
+const passkeyOffer: z.ZodType<PasskeyOfferPayload> = z.strictObject({
+  ...ofMember('passkey-offer'),
   ...enrolment,
   key: passkey,
 });
+
+const passkeyAdd: z.ZodType<PasskeyAddPayload> = z.strictObject({ ...ofMember('passkey-add'), key: passkey });
 
 const passkeyRemove: z.ZodType<PasskeyRemovePayload> = z.strictObject(ofMember('passkey-remove'));
 
@@ -148,6 +151,7 @@ export const transactions = {
   'member-key': { schema: memberKey, indexes: noIndexes },
   'key-freeze': { schema: keyFreeze, indexes: noIndexes },
   'directory-report': { schema: directoryReport, indexes: noIndexes },
+  'passkey-offer': { schema: passkeyOffer, indexes: noIndexes },
   'passkey-add': { schema: passkeyAdd, indexes: noIndexes },
   'passkey-remove': { schema: passkeyRemove, indexes: noIndexes },
   'validator-join': { schema: validatorJoin, indexes: noIndexes },

@@ -31,7 +31,7 @@ import { endStepIn, stepIn } from './step-in.ts';
 import { deleteTeam, putTeam } from './teams.ts';
 import { isPage } from '../../governance/members/passkeys.ts';
 import { isPasskey } from '../../types/passkey.ts';
-import { executePasskeyAdd, executePasskeyRemove } from './passkeys/enrolment.ts';
+import { executePasskeyAdd, executePasskeyOffer, executePasskeyRemove } from './passkeys/enrolment.ts';
 
 /** Binaries that know only 23 validators read no longer note of a handover, and no longer list of organisations. */
 const OLDER_NOTE_MAX = 8_192;
@@ -102,12 +102,21 @@ export const transactions = {
     check: 'execute',
     execute: executeDirectoryReport,
   },
-  'passkey-add': {
+  'passkey-offer': {
     since: SINCE_VERSION.passkeys,
     signer: byService,
     lane: 'normal',
     isSentByAllNodes: false,
-    naturalKey: (p) => [p.org, p.link.member, p.link.notAfterMs],
+    naturalKey: (p) => [p.org, p.key, p.notAfterMs],
+    check: 'execute',
+    execute: executePasskeyOffer,
+  },
+  'passkey-add': {
+    since: SINCE_VERSION.passkeys,
+    signer: byMember,
+    lane: 'normal',
+    isSentByAllNodes: false,
+    naturalKey: (p) => [p.org, p.member, p.notAfterMs],
     check: 'execute',
     execute: executePasskeyAdd,
   },

@@ -13,7 +13,7 @@ import { orgKey } from '../../execution/state-keys.ts';
 import type { OrgId } from '../../types/brand.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { organisation } from '../../execution/active-config.ts';
-import { checkNamesUnused, pruneTeams } from './teams.ts';
+import { checkNamesUnused, joinTeam, pruneTeams } from './teams.ts';
 import { hasOnlyPasskey, isPage, withoutEndedPasskeys } from '../../governance/members/passkeys.ts';
 
 export function putMember(x: Execution, change: MemberPut): void {
@@ -38,6 +38,7 @@ export function putMember(x: Execution, change: MemberPut): void {
   if (members.length > MEMBERS_MAX) throw invalidConfig('member-put', `${org} already has ${MEMBERS_MAX} members`);
   if (members.filter(isPage).length > 1) throw invalidConfig('member-put', `${org} already has a page`);
   putOrganisation(x, { ...owner, members });
+  for (const team of change.invitation?.link.teams ?? []) joinTeam(x, team, `${org}/${member.name}`);
   if (before?.key !== member.key) forgetFormerKeys(x, org, member.name);
 }
 

@@ -1,6 +1,7 @@
 import type { StateKey, Hash, PublicKeyHex } from '../../types/brand.ts';
 import type { StepIn, Team, ValidatorSet, Joiner, Replicas, Validator, OperatorWrites } from '../../types/chain.ts';
 import type { Expiring } from '../../execution/documents.ts';
+import type { PasskeyLink } from '../../types/passkey.ts';
 
 /** Validators that signed twice: see `evidence.ts`. */
 export const EQUIVOCATIONS_KEY = 'evidence' as StateKey<EquivocationSummary>;
@@ -28,6 +29,12 @@ export const appHashKey = (slot: number) =>
 /** Keys that a member replaced itself: see `member-keys.ts`. */
 export const formerKeysKey = (org: string, member: string) =>
   `former-keys/${org}/${encodeURIComponent(member.toWellFormed())}` as StateKey<FormerKeys>;
+/** The passkey that the page has sent for a member, until that member confirms it: see `passkeys/enrolment.ts`. */
+export const offeredPasskeyKey = (org: string, member: string) =>
+  `offered-passkey/${org}/${encodeURIComponent(member.toWellFormed())}` as StateKey<OfferedPasskey>;
+/** Exists from the use of a link for a passkey until it expires. */
+export const usedLinkKey = (org: string, { member, notAfterMs }: PasskeyLink) =>
+  `used-link/${org}/${encodeURIComponent(member.toWellFormed())}/${notAfterMs}` as StateKey<Expiring>;
 /** Writes that a vote recently took from operators; see `operators.ts`. */
 export const formerOperatorsKey = (cluster: string) => `former-operators/${cluster}` as StateKey<FormerOperators>;
 
@@ -58,4 +65,10 @@ export interface FormerKeys {
 /** Writes that a vote took from the operators of a cluster. */
 export interface FormerOperators extends Expiring {
   readonly operators: readonly OperatorWrites[];
+}
+
+export interface OfferedPasskey extends Expiring {
+  readonly key: PublicKeyHex;
+  /** The `notAfterMs` of its link, by which a command knows the answer to its own link. */
+  readonly link: number;
 }

@@ -4,7 +4,7 @@ import { organisations, readPolicies } from '../../execution/active-config.ts';
 import { checkReplaces, invalidConfig, versionAt } from '../../execution/config-refusal.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import type { Execution } from '../../execution/execution.ts';
-import { TEAMS_MAX } from '../../schema/limits.ts';
+import { TEAM_MEMBERS_MAX, TEAMS_MAX } from '../../schema/limits.ts';
 import type { StepIn, Team } from '../../types/chain.ts';
 import type { ConfigChange, ConfigChanges } from '../../types/config-change.ts';
 import { STEP_INS_KEY, TEAMS_KEY } from './state-keys.ts';
@@ -36,6 +36,15 @@ export function putTeam(x: Execution, { type, name, members, replaces }: ConfigC
     TEAMS_KEY,
     [...others, { name, members }].sort((a, b) => (a.name < b.name ? -1 : 1)),
   );
+}
+
+/** It does not replace a version of the team, so that several newcomers can wait for their votes at once. */
+export function joinTeam(x: Execution, name: string, id: string): void {
+  const team = teamOf(x.docs, name);
+  if (team === undefined) throw invalidConfig('member-put', `there is no team ${name}`);
+  const members = [...new Set([...team.members, id])].sort();
+  if (members.length > TEAM_MEMBERS_MAX) throw invalidConfig('member-put', `team ${name} is full`);
+  putTeam(x, { type: 'team-put', name, members, replaces: versionAt(x, team) });
 }
 
 export function deleteTeam(x: Execution, { type, name, replaces }: ConfigChanges['team-delete']): void {

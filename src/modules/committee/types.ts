@@ -31,8 +31,14 @@ export interface MemberKeyPayload extends MemberPayload {
   readonly proof: string;
 }
 
-/** Signed by the page. Its `notAfterMs` is that of the link. Natural key (org, member of the link, notAfterMs). From app version 12 on. */
-export interface PasskeyAddPayload extends MemberPayload, Enrolment {
+/** The page sends the passkey that was made with a member's own link. Natural key (org, key, notAfterMs). From app version 12 on. */
+export interface PasskeyOfferPayload extends MemberPayload, Enrolment {
+  readonly kind: 'passkey-offer';
+  readonly key: PublicKeyHex;
+}
+
+/** The member's terminal key confirms the offered passkey. Natural key (org, member, notAfterMs). From app version 12 on. */
+export interface PasskeyAddPayload extends MemberPayload {
   readonly kind: 'passkey-add';
   readonly key: PublicKeyHex;
 }
@@ -116,6 +122,7 @@ declare module '../../types/transaction.ts' {
     'key-rotation': KeyRotationPayload;
     'member-key': MemberKeyPayload;
     'key-freeze': KeyFreezePayload;
+    'passkey-offer': PasskeyOfferPayload;
     'passkey-add': PasskeyAddPayload;
     'passkey-remove': PasskeyRemovePayload;
     'directory-report': DirectoryReportPayload;
@@ -158,7 +165,7 @@ declare module '../../types/config-change.ts' {
       readonly org: OrgId;
       readonly member: Member;
       readonly replaces: Hash | null;
-      /** Only in a proposal of the page, for somebody without a terminal. From app version 12 on. */
+      /** Only in a proposal of the page, for somebody without a terminal, who also joins the teams of the link. From app version 12 on. */
       readonly invitation?: Enrolment;
     };
     'member-delete': {

@@ -28,6 +28,7 @@ const ORGANISATION: Checks<Founder> = {
   name: harmless,
   validator: harmless,
   committee: harmless,
+  passkeys: harmless,
   // Members state their own roles, in their descriptors, and their organisation may add more.
   members: ({ name: org, members }) =>
     members.flatMap(({ name, roles }) =>
