@@ -6,6 +6,7 @@ import { build, type Metafile, type Plugin } from 'esbuild';
 import { chmodSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { ASSETS } from '../src/page/views/assets.ts';
 import { CHART } from './kubectl-chain/installation/node/chart-files.ts';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -51,12 +52,15 @@ const WORKERS = {
 /** The definitions of etcd's API, which the store reads when it starts. They are copied beside the compiled files. */
 const ETCD_DEFINITIONS = ['rpc', 'kv', 'auth'];
 
-/** The compiled plugin has no chart beside it. */
-const embeddedChart: Plugin = {
-  name: 'embedded-chart',
+/** The compiled programs have neither the chart nor the page's script and style sheet beside them. */
+const embeddedFiles: Plugin = {
+  name: 'embedded-files',
   setup: (building) => {
     building.onLoad({ filter: /node\/chart-files\.ts$/ }, () => ({
       contents: `export const CHART = ${JSON.stringify(CHART)};`,
+    }));
+    building.onLoad({ filter: /page\/views\/assets\.ts$/ }, () => ({
+      contents: `export const ASSETS = new Map(${JSON.stringify([...ASSETS])});`,
     }));
   },
 };
@@ -86,7 +90,7 @@ export async function compile(
     banner: {
       js: "import { createRequire as __createRequire } from 'node:module';const require = __createRequire(import.meta.url);",
     },
-    plugins: [oneLanguage, embeddedChart, ...plugins],
+    plugins: [oneLanguage, embeddedFiles, ...plugins],
     loader: { '.proto': 'copy' },
     logLevel: 'warning',
     metafile: true,

@@ -23,6 +23,7 @@ const staticChecks: readonly (readonly [name: string, command: string, args: rea
   ['format', 'prettier', ['--check', '--cache', '--log-level', 'warn', '.']],
   ['types', 'tsc', ['-p', 'tsconfig.json']],
   ['types of the pure parts', 'tsc', ['-p', 'src/tsconfig.pure.json']],
+  ["types of the page's script", 'tsc', ['-p', 'src/page/views/browser']],
   ['lint', 'oxlint', ['--type-aware', '--quiet']],
   ['unused code', 'knip', []],
 ];

@@ -11,7 +11,8 @@ export type Content = Markup | Text | number | boolean | undefined | readonly Co
 
 /** These elements cannot contain others. */
 const TEXT_ONLY = new Set(['title', 'option', 'text']);
-const HARMLESS_TARGET = /^(?:#|https?:\/\/)/;
+/** A place in the page, a web site, or a path on the same host. */
+const HARMLESS_TARGET = /^(?:#|https?:\/\/|\/(?:[a-z]|$))/;
 
 /** Only text beyond ASCII can run from right to left. */
 const isolated = (child: ComponentChildren): ComponentChildren =>

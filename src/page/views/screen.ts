@@ -33,6 +33,8 @@ export interface ReviewScreen {
   readonly id: number;
   readonly review: Review;
   readonly voting: Voting;
+  /** The sealed terms of this very review. The script returns them with a ballot. */
+  readonly shown: string;
   /** The script asks for this value again and again, and loads the review anew when it has changed. */
   readonly version: string;
 }
@@ -77,7 +79,7 @@ export interface FailureScreen {
 export type Screen =
   /** It is the same for every address, so that it reveals nothing. */
   | { readonly kind: 'locked' }
-  | { readonly kind: 'waiting'; readonly waiting: readonly Waiting[] }
+  | { readonly kind: 'waiting'; readonly waiting: readonly Waiting[]; readonly version: string }
   | ReviewScreen
   | ResultScreen
   /** The link is in the fragment of the address, so the script must send it before anything can be shown. */

@@ -19,7 +19,7 @@ export function rowHtml(row: Row): Content {
     case 'line':
       return signedLine(`${row.sign} ${lineText(row)}`);
     case 'fold':
-      return markup`<div class="fold">${foldText(row)}</div>`;
+      return markup`<div class="fold">${foldText(row, '')}</div>`;
     case 'edit':
       return headed(row.field, valueLines(row).map(signedLine));
     case 'field':

@@ -6,9 +6,8 @@ import type { Text } from '../../text/sentence.ts';
 import { notesOf, outcomeText, ratifiedCounts, type ChangeReview } from '../configuration/change-review.ts';
 import type { Section } from '../objects/section.ts';
 import { commentTitle, type CommentJson } from '../proposal/comments.ts';
-import type { Heading } from '../proposal/heading.ts';
 import type { Review } from '../review.ts';
-import { labelOf, worstFirst, type Risk } from '../risks/risk.ts';
+import { labelOf, SEVERITIES, worstFirst, type Risk } from '../risks/risk.ts';
 import { diffHtml, rowHtml, signedLine } from './diff.ts';
 
 /** A page that embeds it must include `REVIEW_STYLE`. */
@@ -18,10 +17,11 @@ export function reviewHtml(review: Review): Content {
   const rightsRows = rights.filter(({ statements }) => statements.length > 0);
   const texts = (remarks: readonly { readonly text: Text }[]): readonly Text[] => remarks.map(({ text }) => text);
   return markup`<article class="review">
-    ${headingHtml(heading)}
+    ${headingHtml(review)}
     ${list('warnings', texts(context))}
     ${part('Risks', risksHtml(review.risks))}
     ${part('Weakenings', weakeningsHtml(configuration))}
+    ${part('About this proposal', definitions(heading.fields.map(({ label, text }) => [label, [text]])))}
     ${part('Reasons and comments', [...heading.longReasons.map(quotation), ...comments.map((one) => commentHtml(one, proposal?.electors))])}
     ${part('Changes', [...changesHtml(review), ...paragraph(heading.unlisted), ...paragraph(outcome), ...configuration.map(configurationHtml)])}
     ${part('What the approval allows', definitions(rightsRows.map(({ label, statements }) => [label, texts(statements)])))}
@@ -51,12 +51,23 @@ const quotation = (text: Content): Content => markup`<blockquote>${text}</blockq
 const disclosure = (title: Content, body: Content, isOpen: boolean): Content =>
   markup`<details open=${isOpen}><summary>${title}</summary>${body}</details>`;
 
-const headingHtml = ({ title, reason, summary, fields }: Heading): Content => markup`<header>
-  ${title !== '' && markup`<h1>${title}</h1>`}
-  ${reason !== '' && quotation(reason)}
-  ${summary.map((text) => paragraph(text))}
-  ${definitions(fields.map(({ label, text }) => [label, [text]]))}
-</header>`;
+function headingHtml({ heading, proposal, risks }: Review): Content {
+  // The heading of a full review has only fields.
+  const title = heading.title === '' && proposal !== null ? `proposal/${proposal.id}` : heading.title;
+  return markup`<header>
+    ${title !== '' && markup`<h1>${title}</h1>`}
+    ${worstHtml(risks)}
+    ${heading.reason !== '' && quotation(heading.reason)}
+    ${heading.summary.map((text) => paragraph(text))}
+  </header>`;
+}
+
+/** It follows the title, so that no long reason and no warning can push it off the first screen of a telephone. */
+function worstHtml(risks: readonly Risk[]): Content {
+  const severity = SEVERITIES.find((one) => risks.some((risk) => risk.severity === one));
+  const labels = new Set(worstFirst(risks).flatMap((risk) => (risk.severity === severity ? labelOf(risk.kind) : [])));
+  return severity && markup`<p class="worst ${severity}"><b>${severity} risk:</b> ${[...labels].join(', ')}</p>`;
+}
 
 const commentHtml = (comment: CommentJson, electors?: readonly string[]): Content => [
   paragraph(commentTitle(comment, electors)),
@@ -70,7 +81,8 @@ function risksHtml(risks: readonly Risk[]): Blocks {
       const names = objectNames(alike.flatMap(({ place }) => place ?? []));
       return markup`<dd>${names !== '' && markup`<b>${names}</b>`}${names !== '' && text !== '' && ': '}${text}</dd>`;
     });
-    return markup`<dt class=${own[0]?.severity}>${label}</dt>${texts}`;
+    const severity = own[0]?.severity;
+    return markup`<div class=${severity}><dt>${label} <span>${severity}</span></dt>${texts}</div>`;
   });
   return entries.length === 0 ? [] : [markup`<dl class="risks">${entries}</dl>`];
 }

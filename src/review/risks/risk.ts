@@ -1,7 +1,7 @@
 /** What a voter must not miss. The code that finds a risk in an object's fields gives it its kind, so no wording can make it weigh less. */
 import type { Place } from '../diff/defaults.ts';
 
-const SEVERITIES = ['critical', 'high', 'medium', 'low'] as const;
+export const SEVERITIES = ['critical', 'high', 'medium', 'low'] as const;
 type Severity = (typeof SEVERITIES)[number];
 
 /** The labels in the order of the review, each with its kinds. Programs rely on kinds and severities, whereas a label may be reworded. */

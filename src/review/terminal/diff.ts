@@ -52,16 +52,17 @@ export function lineText({ indent, text, cuts = [] }: Line): string {
   return indent + pieces.join('') + inline(text.slice(cuts.at(-1)?.at ?? 0));
 }
 
-export function foldText(fold: Fold): string {
+/** `hint` says how to see what is folded. */
+export function foldText(fold: Fold, hint = '; see --full'): string {
   switch (fold.reason) {
     case 'unchanged':
       return fold.count <= UNCOUNTED_MAX ? '...' : `... ${fold.count} unchanged lines`;
     case 'defaults':
-      return `${fold.count} lines folded: kind, name and Kubernetes defaults; see --full`;
+      return `${fold.count} lines folded: kind, name and Kubernetes defaults${hint}`;
     case 'harmless':
-      return 'harmless fields folded; see --full';
+      return `harmless fields folded${hint}`;
     case 'schema':
-      return `${' '.repeat(fold.depth - 2)}the schema is folded, except for its defaults; see --full`;
+      return `${' '.repeat(fold.depth - 2)}the schema is folded, except for its defaults${hint}`;
     case 'long': {
       const names = fold.names.slice(0, NAMES_MAX).map((name) => inline(name.slice(0, NAME_CHARS_MAX)));
       const more = fold.names.length > NAMES_MAX ? ` and ${fold.names.length - NAMES_MAX} more` : '';

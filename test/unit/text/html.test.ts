@@ -22,6 +22,7 @@ test('times and commands get their own elements', () => {
 });
 
 test('a link leads only into the page or to a web site', () => {
-  const links = ['#a', 'https://a.example', 'javascript:x'].map((href) => markup`<a href=${href} />`);
-  expect(htmlText(links)).toBe('<a href="#a"></a><a href="https://a.example"></a><a></a>');
+  const targets = ['#a', 'https://a.example', '/', '/a', 'javascript:x', '//a.example', '/\\a.example'];
+  const kept = targets.filter((href) => htmlText(markup`<a href=${href} />`) !== '<a></a>');
+  expect(kept).toEqual(['#a', 'https://a.example', '/', '/a']);
 });

@@ -1,0 +1,58 @@
+/** The screens between a link for enrolment and the code of the new passkey. */
+import { allOf } from '../../codec/english.ts';
+import { markup } from '../../text/html.ts';
+import { feedback, headline, listLink, type View } from './parts.ts';
+import type { EnrolledScreen, EnrolScreen } from './screen.ts';
+
+export const openingLinkView = (): View => ({
+  title: 'Set up a passkey',
+  body: markup`<div class="card">
+    ${headline('locked', 'Set up a passkey')}
+    ${feedback()}
+    <button id="retry" data-action="reload" hidden>Try again</button>
+  </div>`,
+});
+
+export function enrolView({ org, member, by, teams }: EnrolScreen): View {
+  const isInvitation = by !== member;
+  const inTeams = teams.length > 0 && markup`, in the ${teams.length === 1 ? 'team' : 'teams'} <b>${allOf(teams)}</b>`;
+  return {
+    title: 'Set up a passkey',
+    body: markup`<div class="card">
+      ${headline('locked', isInvitation ? markup`Join ${org}` : 'Set up a passkey')}
+      ${
+        isInvitation
+          ? markup`<p><b>${by}</b> invites you to review and vote on changes as <b>${member}</b>${inTeams}.</p>`
+          : markup`<p>With a passkey on this device, you can vote as <b>${member}</b> of <b>${org}</b> without a terminal.</p>`
+      }
+      <p>Your device will ask for your fingerprint, face or PIN twice: to create the passkey, and to test it.</p>
+      <button class="primary" data-action="enrol" data-member=${member} data-org=${org}>Create a passkey</button>
+      ${feedback()}
+    </div>`,
+  };
+}
+
+export function enrolledView({ member, code, invitation }: EnrolledScreen): View {
+  const codeHtml = markup`<p id="code" class="code">${code}</p>`;
+  if (invitation === undefined)
+    return {
+      title: 'Your passkey is ready',
+      body: markup`<div class="card">
+        ${headline('done', 'Your passkey is ready')}
+        <p>Check that your terminal shows the same code:</p>
+        ${codeHtml}
+        <p>If it shows another one, run <code>kubectl chain keys passkey --lost</code> at once.</p>
+        ${listLink()}
+      </div>`,
+    };
+  return {
+    title: 'One more step',
+    body: markup`<div class="card">
+      ${headline('done', 'One more step')}
+      <p>Your passkey is ready, and proposal/${invitation.id} asks the members to admit you as <b>${member}</b>. Each approver must type this code:</p>
+      ${codeHtml}
+      <p>Tell it to <b>${invitation.by}</b> and the other approvers in person or in a call, so that they know that it comes from you.</p>
+      <p class="faint">To see the code again, open your invitation in this browser. Once you are admitted, you can <a href="/">unlock the page</a>.</p>
+    </div>`,
+  };
+}

@@ -1,0 +1,70 @@
+/** The screens that stand in for a proposal: before the login, and when it cannot be shown. */
+import { markup, type Content } from '../../text/html.ts';
+import { feedback, headline, listLink, type View } from './parts.ts';
+import type { FailureScreen } from './screen.ts';
+
+export const lockedView = (): View => ({
+  title: 'Review and vote',
+  body: markup`<div class="card">
+    ${headline('locked', 'Review and vote')}
+    <p>Only members can read proposals. Unlocking does not cast a vote.</p>
+    <button class="primary" data-action="unlock">Unlock with a passkey</button>
+    ${feedback()}
+    <details>
+      <summary>No passkey yet, or a new telephone?</summary>
+      <p>If you vote in a terminal, run <code>kubectl chain keys passkey</code> there, and open its link on this device.</p>
+      <p>Otherwise, ask a member to send you an invitation.</p>
+    </details>
+  </div>`,
+});
+
+const tryAgain = (): Content => markup`<button class="primary" data-action="reload">Try again</button>`;
+
+/** The server must not tell a code to whoever has the link, so only the device that used the link remembers it. */
+const earlierCode = (): Content => markup`<div id="earlier-code" hidden>
+  <p>You have used this link on this device. Your code is:</p>
+  <p id="code" class="code"></p>
+</div>`;
+
+const FAILURES = {
+  'may-not-read': {
+    title: 'You may not read this proposal',
+    advice: 'If you think that you should vote on it, ask its author to have you added to the team that approves it.',
+    next: listLink,
+  },
+  'not-found': {
+    title: 'There is nothing at this address',
+    advice: 'Check that you have copied the whole link.',
+    next: listLink,
+  },
+  'bad-link': {
+    title: 'This link cannot be used',
+    advice: markup`A link works once, and only for a limited time. Ask for a new invitation, or run <code>kubectl chain keys passkey</code> again. If somebody else may have used your link, tell the member who sent it.`,
+    next: earlierCode,
+  },
+  unreachable: {
+    title: 'The page cannot reach the chain',
+    advice: 'Try again in a moment. If it lasts, tell whoever runs this page. Voting in a terminal may still work.',
+    next: tryAgain,
+  },
+  busy: { title: 'The page is busy', advice: 'Wait a few seconds, and try again.', next: tryAgain },
+  other: {
+    title: 'Something went wrong',
+    advice: 'Try again. If it happens again, tell whoever runs this page.',
+    next: tryAgain,
+  },
+} satisfies Record<FailureScreen['cause'], object>;
+
+export function failureView({ cause, detail }: FailureScreen): View {
+  const { title, advice, next } = FAILURES[cause];
+  return {
+    title,
+    body: markup`<div class="card">
+      ${headline('attention', title)}
+      ${detail !== undefined && markup`<p class="box sentence">${detail}</p>`}
+      <p>${advice}</p>
+      ${next()}
+      ${feedback()}
+    </div>`,
+  };
+}

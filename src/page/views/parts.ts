@@ -1,0 +1,25 @@
+/** What several screens share. The script finds elements by their ids, and buttons by their `data-action`. */
+import { markup, type Content } from '../../text/html.ts';
+
+export interface View {
+  /** For the browser's tab and history. It contains nobody else's text. */
+  readonly title: string;
+  readonly body: Content;
+}
+
+/** Each has a sign of its own, so that colour is never the only difference. */
+type Emblem = 'locked' | 'done' | 'rejected' | 'attention';
+
+/** The top of a screen that has one thing to say. */
+export const headline = (emblem: Emblem, title: Content): Content =>
+  markup`<div class="emblem ${emblem}" aria-hidden="true"></div><h1>${title}</h1>`;
+
+/** The script writes here what is going on, and what went wrong. */
+export const feedback = (): Content => markup`<p id="progress" class="faint" role="status"></p>
+  <p id="problem" class="box danger" role="alert"></p>
+  <div id="other-browser" class="box" hidden>
+    <p>Passkeys do not work in the browser that is built into some chat and mail apps. Choose <b>Open in browser</b> in the app's menu, or paste the link into Safari, Chrome or Firefox.</p>
+    <button data-action="copy-link">Copy the link</button>
+  </div>`;
+
+export const listLink = (): Content => markup`<a class="button" href="/">See what is waiting for you</a>`;
