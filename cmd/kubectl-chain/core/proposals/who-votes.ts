@@ -9,7 +9,7 @@ import { subjectOf } from '../../../../src/governance/members/recusal.ts';
 import { requirementsOf } from '../../../../src/governance/requirement.ts';
 import { idOf, rosterOf } from '../../../../src/governance/teams/roster.ts';
 import type { Proposal, Requirement } from '../../../../src/modules/proposals/types.ts';
-import { organisations } from '../../../../src/review/chain/state-documents.ts';
+import { evaluateOnState, organisations } from '../../../../src/review/chain/state-documents.ts';
 import { describeProposal } from '../../../../src/review/proposal/proposal-json.ts';
 import {
   awaitsVoteOf,
@@ -26,7 +26,7 @@ import type { KeyOptions } from '../output/options.ts';
 import { needsPassphrase } from './required-reason.ts';
 import { plainly, tell } from '../terminal/tell.ts';
 import { someOf } from '../../../../src/codec/english.ts';
-import { readTeams } from '../../../../src/review/chain/staff.ts';
+import { actingTeams } from '../../../../src/modules/committee/teams.ts';
 import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 
 /** The owner of a key that needs a passphrase, according to the descriptor beside it. Undefined for any other key. */
@@ -103,7 +103,8 @@ export async function tellWhoVotes({ reader, terminal }: Session, signer: Signin
 export async function authorMayVote(session: Session, signer: Signing, digests: readonly Hash[]): Promise<boolean> {
   const orgs = await organisations(session);
   const policies = (await policiesInForce(session)).filter(({ digest }) => digests.includes(digest));
-  return mayVoteAsAuthor(orgs, await readTeams(session), requirementsOf(policies), signerOf(signer));
+  const teams = await evaluateOnState(session.reader, actingTeams);
+  return mayVoteAsAuthor(orgs, teams, requirementsOf(policies), signerOf(signer));
 }
 
 /** The same for these requirements. Between companies, the opened proposal decides. */
