@@ -190,8 +190,8 @@ describe('keys', () => {
   step('alice', 'kubectl chain propose member -f dave/.kube/chain/keys/dave.descriptor.json', PROPOSED, CONFIRMS);
   votesPass();
   step('dave', 'kubectl chain join production.invitation.json', /2 of alice, bob, carol, dave.*You are acme\/dave.*joined/s, CONFIRMS);
-  step('dave', 'kubectl chain keys rotate', /key\/acme\/dave rotated/, { replies: { 'dave.pem: ': PASSPHRASE, ...CONFIRMS.replies, ...NEW_PASSPHRASE } });
-  step('carol', 'kubectl chain keys freeze dave', /key\/acme\/dave frozen/, CONFIRMS);
+  step('dave', 'kubectl chain keys rotate', /key\/dave rotated/, { replies: { 'dave.pem: ': PASSPHRASE, ...CONFIRMS.replies, ...NEW_PASSPHRASE } });
+  step('carol', 'kubectl chain keys freeze dave', /key\/dave frozen/, CONFIRMS);
   step('dave', 'kubectl chain trust remove production', /chain\/production removed/);
   step('alice', `chain-node rotate-key ${NODE} --purpose checkpoint`, /created .*checkpoint\.pem\.next/);
 });
@@ -246,9 +246,9 @@ describe('an emergency', () => {
   step('bob', 'kubectl chain propose access -n shop --for 1h --reason INC-7', PROPOSED, CONFIRMS);
   step('bob', 'kubectl chain breakglass open configmap -n shop --incident INC-7', /breakglass\/\d+ opened/, CONFIRMS);
   step('bob', 'kubectl create configmap maintenance -n shop', /maintenance created/);
-  step('bob', 'kubectl chain breakglass close', /breakglass\/acme closed/, CONFIRMS);
+  step('bob', 'kubectl chain breakglass close', /breakglass closed/, CONFIRMS);
   step('bob', 'kubectl chain breakglass tickets configmap -n shop --count 1 --for 1d', /--may-repair MEMBER/, REFUSED);
-  step('carol', 'kubectl chain brake deployment -n shop --reason "odd images"', /brake\/acme engaged/, CONFIRMS);
+  step('carol', 'kubectl chain brake deployment -n shop --reason "odd images"', /brake engaged/, CONFIRMS);
   step('carol', 'kubectl chain propose brake --release acme', PROPOSED, CONFIRMS);
   step('alice', 'kubectl chain uninstall', /"kubectl-chain" deleted/, CONFIRMS);
   step('carol', 'kubectl chain audit --findings --follow', / webhook \S+ +open/, { replies: { 'For details': CTRL_C }, code: 130 });

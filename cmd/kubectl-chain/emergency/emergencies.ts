@@ -7,7 +7,7 @@ import {
   incidentSentence,
   plannedBrakeSentence,
 } from '../../../src/client/sentences/without-votes.ts';
-import { withoutOrg, namingOf, type Naming } from '../../../src/client/sentences/naming.ts';
+import { withoutOrg, namingOf, personText, type Naming } from '../../../src/client/sentences/naming.ts';
 import { timeOf } from '../../../src/client/time-text.ts';
 import { shellWord } from '../../../src/errors/shell-word.ts';
 import { KEY } from '../../../src/execution/state-keys.ts';
@@ -280,10 +280,10 @@ function breakGlassLine(
   n: Naming,
   isOneOfSeveral: boolean,
 ): Sentence {
-  const { org, member, incident, until } = open;
+  const { member, incident, until } = open;
   const close = closing(viewer, open, closeCommand(open, isOneOfSeveral));
   if (isOffCall(viewer, open))
-    return say`BREAK-GLASS of ${org}/${member} admits no more changes, because ${member} is no longer on call: ${incident}. The vote on the changes made so far begins at ${moment(until)}; to begin it now: ${close}`;
+    return say`BREAK-GLASS of ${personText(open, n)} admits no more changes, because ${member} is no longer on call: ${incident}. The vote on the changes made so far begins at ${moment(until)}; to begin it now: ${close}`;
   const what = say`BREAK-GLASS: ${breakGlassSentence(open, n)}`;
   return isOfAnotherOrg(viewer, open)
     ? say`${what}. ${stoppingByVote(viewer, open)}`

@@ -43,9 +43,9 @@ const memberView: View<MemberJson> = {
     { header: 'ROLES', cell: ({ roles }) => roles.join(',') },
     { header: 'VOTES-REQUIRED', cell: ({ votesRequired }) => String(votesRequired) },
     { header: 'KEY', cell: (member) => `${member.keyId.slice(0, 16)}${freezeMark(member)}` },
+    { header: 'PUBLIC-KEY', cell: ({ key }) => key, isWide: true },
     { header: 'COMMITTEE', cell: ({ committee }) => (committee ? 'yes' : 'no') },
     { header: 'TEAMS', cell: ({ teams }) => teams.join(',') },
-    { header: 'PUBLIC-KEY', cell: ({ key }) => key, isWide: true },
   ],
 };
 

@@ -1,4 +1,4 @@
-import { apiVersion, formatOf, hasRows, printDocument } from './print.ts';
+import { apiVersion, formatOf, hasRows, isForPerson, printDocument } from './print.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { plainly, answer } from '../terminal/tell.ts';
 
@@ -19,5 +19,14 @@ export async function printOutcome(
   if (!hasRows(format))
     return printDocument(terminal, format, { apiVersion, kind: 'Outcome', name, outcome, ...fields });
   const suffix = format.kind === 'name' ? '' : ` ${plainly(terminal, outcome)}`;
-  answer(terminal, ...names.map((one) => one + suffix));
+  const shown = isForPerson(terminal, options) ? names.map((one) => withoutOnlyOrg(terminal, one)) : names;
+  answer(terminal, ...shown.map((one) => one + suffix));
+}
+
+/** In one company, `brake/acme` becomes `brake`, and `key/acme/bob` becomes `key/bob`. */
+function withoutOnlyOrg({ known }: Terminal, name: string): string {
+  const [org, other] = known?.orgs ?? [];
+  const [kind = '', owner, ...rest] = name.split('/');
+  const isOwn = other === undefined && owner === org?.name && ['brake', 'breakglass', 'key'].includes(kind);
+  return isOwn ? [kind, ...rest].join('/') : name;
 }

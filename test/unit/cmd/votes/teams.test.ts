@@ -8,6 +8,7 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import { ALPHA, decideBy, newcomer, newestProposal } from '../../modules/committee/company.ts';
 import { freeze } from '../../modules/committee/member-keys.ts';
+import { stepInForPay } from '../../modules/committee/step-ins.ts';
 import { FOUNDERS, twoTeams } from '../../modules/committee/two-teams.ts';
 import { signerOf } from '../../state-machine/test-chain.ts';
 import { attested, deployment, keys, updateRequest } from '../chain-fixtures.ts';
@@ -134,7 +135,10 @@ test('on a terminal, members, whoami and status do not name the company, but a p
   expect((await world.run('members')).out).toMatch(/^ORG .*\nalpha +ann /);
   expect((await world.run('members', '--teams')).out).toContain('alpha/ian,alpha/joy,alpha/kim');
   expect((await as('ann', 'whoami')).out).toContain('\nalpha/ann ');
-  await as('ann', 'brake -n pay --reason odd --yes');
+  expect((await world.run('members', '-o=wide')).out).toMatch(/^ORG +NAME +ROLES +VOTES-REQUIRED +KEY +PUBLIC-KEY /);
+  expect(await onTerminal('brake -n pay --reason odd --yes')).toBe('brake engaged\n');
+  expect((await as('bob', 'brake -n shop --reason odd --yes')).out).toBe('brake/alpha engaged\n');
+  expect(await onTerminal('keys freeze --dry-run')).toBe('key/ann would be frozen by ann (dry run)\n');
   expect(await onTerminal('status')).toContain('propose brake --release ann\n');
   expect((await as('joy', 'keys freeze --yes')).err).toContain('join INVITATION --me joy\n');
 });
@@ -143,17 +147,28 @@ test('the author of a change is offered a vote only if it can count', async () =
   const made = begin();
   const { as, world, chain } = made;
   canonicalisesForMembers(made);
-  const propose = async (namespace: string): Promise<string> => {
+  const propose = async (namespace: string, author = 'sam'): Promise<string> => {
     const path = `/apis/apps/v1/namespaces/${namespace}/deployments/web`;
     world.kubectl = clusterOf(new Map([[path, deployment('v1', '1', namespace)]]));
     world.stdin = JSON.stringify(deployment('v3', '1', namespace));
-    return (await as('sam', 'propose change -f=-', 'y')).err;
+    return (await as(author, 'propose change -f=-', 'y')).err;
   };
   const require = { approvals: 1, committee: true };
   const spec = { clusters: ['*'], match: [{ namespaces: ['base'] }], require };
   decideBy(chain, FOUNDERS, { type: 'policy-put', name: 'base', spec, replaces: null });
   expect(await propose('pay')).toMatch(/and add your vote.*1 of 2: sam; waiting for ian, joy or kim of team pay/);
   expect(await propose('base')).toMatch(/as sam\? \[y\/N\] .*of the committee/);
+
+  const approvers = [{ teams: ['pay'], count: 2 }];
+  const ofTeam = {
+    ...spec,
+    match: [{ namespaces: ['bank'] }],
+    owner: 'pay',
+    require: { approvers, excludeAuthor: 'none' },
+  };
+  decideBy(chain, FOUNDERS, { type: 'policy-put', name: 'bank', spec: ofTeam, replaces: null });
+  stepInForPay(chain, 3_600_000);
+  expect(await propose('bank', 'ann')).toContain('as ann, and add your vote');
 });
 
 test('the refusal of a braked change names the member, and its command works with that name', async () => {
