@@ -106,7 +106,7 @@ export function ticketAnswer(
   return {
     outcome: 'admitted',
     warnings: [
-      `kubectl-chain: ${changeTitle(attributes)} was admitted by ticket ${ticket}, without votes; the committee votes on it when the chain has a quorum again`,
+      `kubectl-chain: ${changeTitle(attributes)} was admitted by ticket ${ticket}, without votes; it is put to a vote when the chain has a quorum again`,
     ],
     auditAnnotations: { digest: digest.diff, ticket },
   };

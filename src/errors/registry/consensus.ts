@@ -4,7 +4,7 @@ export const consensusErrors = {
   STATE_DIVERGENCE: entry<{ height: number; blockId: string; detail: string }>(
     503,
     (p) =>
-      `the committee committed block ${p.blockId} at height ${p.height}, but this node finds it invalid: ${p.detail}`,
+      `the validators committed block ${p.blockId} at height ${p.height}, but this node finds it invalid: ${p.detail}`,
     'The node has stopped signing, because its results differ from those of the other nodes. Keep its data directory, run `chain-node fsck`, compare versions with the other organisations, then sync into a new directory.',
   ),
   CONSENSUS_FORK: entry<{ height: number; decided: string; other: string }>(

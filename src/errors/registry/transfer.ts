@@ -9,8 +9,8 @@ export const transferErrors = {
   ),
   DUMP_HASH_MISMATCH: entry<{ file: string; expected: string; actual: string }>(
     409,
-    (p) => `${p.file} has the SHA-256 ${p.actual}, but the committee agreed on ${p.expected}`,
-    'Ask another organisation for a copy of the import file that the committee voted on.',
+    (p) => `${p.file} has the SHA-256 ${p.actual}, but the organisations agreed on ${p.expected}`,
+    'Ask another organisation for a copy of the import file that they voted on.',
   ),
   DUMP_UNWRITABLE: entry<{ file: string; reason: string }>(
     500,

@@ -20,7 +20,7 @@ export const committeeErrors = {
   LEDGER_JOIN: entry<{ node: string; reason: string }>(
     409,
     (p) => `${p.node} cannot become a validator yet: ${p.reason}`,
-    'The node retries when it has synced. The committee must have admitted it: kubectl chain propose validator.',
+    'The node retries when it has synced. A vote must have admitted it: kubectl chain propose validator.',
   ),
   LEDGER_REPLICA: entry<{ replica: string; reason: string }>(
     409,

@@ -55,7 +55,7 @@ export function putCorrection(
   if (stranger !== undefined) throw refuse(`there is no organisation ${stranger}`);
   if (payer === provider) throw refuse('payer and provider are the same');
   if (organisation(x.docs, loserOf(correction)) === undefined)
-    throw refuse(`${loserOf(correction)} would lose money by this correction, but has left the committee`);
+    throw refuse(`${loserOf(correction)} would lose money by this correction, but has left the chain`);
 
   const meter = x.docs.get(meterKey(cluster)) as Meter;
   const { open } = meter;

@@ -93,7 +93,7 @@ export const proposalsErrors = {
   GOVERNANCE_BALLOT_STRANGER: entry<{ proposal: number; org: string }>(
     403,
     (p) => `${p.org} may not vote on proposal ${p.proposal}`,
-    'Only organisations that were in the committee when the proposal opened may vote on it.',
+    'Only organisations that belonged to the chain when the proposal opened may vote on it.',
   ),
   GOVERNANCE_BALLOT_EXCLUDED: entry<{ proposal: number; org: string; member: string }>(
     403,

@@ -9,7 +9,7 @@ export const receiptsErrors = {
   LEDGER_RECEIPTS_OFF: entry<Record<string, never>>(
     409,
     () => 'the change was signed for receipts, but receipts are turned off on this chain',
-    'If the committee has just turned receipts on, repeat the request: this node has not executed that block yet.',
+    'If a vote has just turned receipts on, repeat the request: this node has not executed that block yet.',
   ),
   LEDGER_EPOCH: entry<{ node: string; epoch: number; reason: string }>(
     409,

@@ -62,7 +62,7 @@ export function approvalText(approval: ProvenApproval): string {
     case 'RATIFIED':
       return `${emergency}ratified ${by}${rest}`;
     case 'NOT_RATIFIED':
-      return `${emergency}not ratified as of ${asOf}${approval.unaccepted ? ': the committee rejected it, or let the vote expire' : ''}`;
+      return `${emergency}not ratified as of ${asOf}${approval.unaccepted ? ': the voters rejected it, or let the vote expire' : ''}`;
     case 'NOT_APPROVED':
       return `proposal/${proposal} was ${state} on ${asOf}${remarks.join('')}`;
     case 'UNPROVEN':

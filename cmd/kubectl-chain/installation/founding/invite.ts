@@ -47,7 +47,7 @@ export async function invite(terminal: Terminal, files: readonly string[], optio
       const known = validators.find((other) => other.org === org);
       if (known !== undefined && known.voteKey !== validator.voteKey)
         refuse(
-          `the committee already has an organisation named ${org}`,
+          `the chain already has an organisation named ${org}`,
           'Ask the new company to run `kubectl chain prepare` with a different name, and to send you the new request file.',
         );
       if (known === undefined && !(await isUnderWay(session, request))) fresh.push(request);

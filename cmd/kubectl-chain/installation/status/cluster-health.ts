@@ -84,8 +84,8 @@ export function clusterProblems(
 ): readonly Problem[] {
   const needed = faultyMax(validators) + 1;
   const partial = `the gate of cluster ${name} covers only the namespaces ${namespaces?.join(', ')}, so nothing else in that cluster is governed`;
-  const fewHooks = `cluster ${name} has only ${counted(hooks.length, 'webhook')}: ${counted(hooks.length, 'dishonest node')} could admit a change without votes. This committee needs ${hooksNeeded(validators)} webhooks to prevent that`;
-  const fewObservers = `cluster ${name} has ${counted(observers.length, 'observer')}: a change that bypasses the log could stay hidden. This committee needs ${counted(needed, 'observer')} to prevent that`;
+  const fewHooks = `cluster ${name} has only ${counted(hooks.length, 'webhook')}: ${counted(hooks.length, 'dishonest node')} could admit a change without votes. This chain needs ${hooksNeeded(validators)} webhooks to prevent that`;
+  const fewObservers = `cluster ${name} has ${counted(observers.length, 'observer')}: a change that bypasses the log could stay hidden. This chain needs ${counted(needed, 'observer')} to prevent that`;
   return [
     ...when(namespaces !== undefined, warning('partial-gate', partial)),
     ...when(hooks.length < hooksNeeded(validators), warning('too-few-webhooks', fewHooks)),

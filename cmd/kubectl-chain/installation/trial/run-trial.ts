@@ -35,7 +35,7 @@ export interface TrialOptions extends GlobalOptions {
   readonly yes?: boolean;
 }
 
-/** Starts a committee of four in the user's own cluster, which protects only a few namespaces; or deletes it. */
+/** Starts a chain of four in the user's own cluster, which protects only a few namespaces; or deletes it. */
 export async function trial(terminal: Terminal, options: TrialOptions): Promise<void> {
   if (!/^[a-z0-9]([-a-z0-9]{0,40}[a-z0-9])?$/.test(options.namespace))
     throw usageError(`--namespace ${options.namespace}: must be an RFC 1123 label`);
@@ -52,7 +52,7 @@ async function startTrial(terminal: Terminal, chosen: Trial, options: TrialOptio
   await checkCluster(kube, chosen, { guard, storageClass, context });
   terminal.stderr(
     [
-      `This creates a committee of four organisations (${organisations.join(', ')}) in the cluster of kube context ${context || '(none)'}:`,
+      `This creates a chain of four organisations (${organisations.join(', ')}) in the cluster of kube context ${context || '(none)'}:`,
       `  namespace ${chosen.namespace}: four nodes, each a pod with a volume of 1 GiB and the image ${image}`,
       `  ${guard.length === 0 ? 'a new namespace' : 'namespace'} ${guarded.join(', ')}: changes to Deployments need two votes; other namespaces are not affected`,
       `  a webhook configuration for this namespace, a role that lets the nodes read the cluster, and the custom resources proposals and findings`,

@@ -68,8 +68,7 @@ export function admitJoiner(x: Execution, { type, descriptor }: Change<'validato
  */
 export function executeValidatorJoin(x: Execution, { node, height, appHash }: ValidatorJoinPayload): Outcome {
   const admitted = joiner(x, node);
-  if (admitted === undefined)
-    throw new ChainError('LEDGER_JOIN', { node, reason: 'the committee has not admitted it' });
+  if (admitted === undefined) throw new ChainError('LEDGER_JOIN', { node, reason: 'no vote has admitted it' });
   if (appHashAt(x.docs, height) !== appHash)
     throw new ChainError('LEDGER_JOIN', { node, reason: `its state at height ${height} is different, or too old` });
   const obstacle = votingObstacle(x.docs, node, nextEngine(x.docs));

@@ -21,7 +21,7 @@ export const EFFECTS_OF_MOVE: Readonly<Record<EngineName, Required<Pick<PartialR
   },
   embedded: {
     weakenings: ['nodes sign with their own vote keys: remote signers and sentries are no longer used'],
-    notes: [`the committee can have at most ${EMBEDDED_VALIDATORS_MAX} organisations`],
+    notes: [`the chain can have at most ${EMBEDDED_VALIDATORS_MAX} organisations`],
   },
 };
 

@@ -68,7 +68,7 @@ test('the bundle of a rejected break-glass change does not read like that of a p
   };
   expect(await verdict('pending')).toMatch(/not ratified as of \S+Z;/);
   for (const org of ['beta', 'gamma']) chain.vote(org, proposal, { choice: 'reject' });
-  expect(await verdict('ended')).toContain('the committee rejected it');
+  expect(await verdict('ended')).toContain('the voters rejected it');
 });
 
 test('an incident cannot close its quotes and claim a ratification', () => {

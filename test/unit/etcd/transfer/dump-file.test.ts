@@ -37,7 +37,7 @@ test('a dump keeps every byte and revision, is private, and has the hash that sh
   const [large, ...others] = dump.entries;
   expect(Buffer.alloc(1_500_000, 7).equals(large?.value ?? Buffer.alloc(0))).toBe(true);
   expect(others).toEqual(small);
-  expect(() => openDump(file, '0'.repeat(64))).toThrow(/the committee agreed on 0{64}/);
+  expect(() => openDump(file, '0'.repeat(64))).toThrow(/the organisations agreed on 0{64}/);
 });
 
 test('a source that fails leaves no file, and an existing file stays', async () => {
