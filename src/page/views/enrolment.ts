@@ -13,7 +13,7 @@ export const openingLinkView = (): View => ({
   </div>`,
 });
 
-export function enrolView({ org, member, by, teams }: EnrolScreen): View {
+export function enrolView({ org, member, by, teams, userHandle }: EnrolScreen): View {
   const isInvitation = by !== member;
   const inTeams = teams.length > 0 && markup`, in the ${teams.length === 1 ? 'team' : 'teams'} <b>${allOf(teams)}</b>`;
   return {
@@ -26,7 +26,7 @@ export function enrolView({ org, member, by, teams }: EnrolScreen): View {
           : markup`<p>With a passkey on this device, you can vote as <b>${member}</b> of <b>${org}</b> without a terminal.</p>`
       }
       <p>Your device will ask for your fingerprint, face or PIN twice: to create the passkey, and to test it.</p>
-      <button class="primary" data-action="enrol" data-member=${member} data-org=${org}>Create a passkey</button>
+      <button class="primary" data-action="enrol" data-member=${member} data-org=${org} data-user-handle=${userHandle}>Create a passkey</button>
       ${feedback()}
     </div>`,
   };
@@ -36,14 +36,18 @@ export function enrolledView({ member, code, invitation }: EnrolledScreen): View
   const codeHtml = markup`<p id="code" class="code">${code}</p>`;
   if (invitation === undefined)
     return {
-      title: 'Your passkey is ready',
-      body: markup`<div class="card">
-        ${headline('done', 'Your passkey is ready')}
-        <p>Check that your terminal shows the same code:</p>
-        ${codeHtml}
-        <p>If it shows another one, run <code>kubectl chain keys passkey --lost</code> at once.</p>
-        ${listLink()}
-      </div>`,
+      title: 'Confirm it in your terminal',
+      body: markup`<div id="unconfirmed" class="card">
+          ${headline('locked', 'Confirm it in your terminal')}
+          <p>Your terminal now shows a code. Confirm it there only if it is this one:</p>
+          ${codeHtml}
+          <p class="faint">If the codes differ, or the command has ended, run <code>kubectl chain keys passkey</code> again.</p>
+        </div>
+        <div id="confirmed" class="card" hidden>
+          ${headline('done', 'Your passkey is ready')}
+          <p>You can now vote as <b>${member}</b> on this device. Its code is ${code}.</p>
+          ${listLink()}
+        </div>`,
     };
   return {
     title: 'One more step',

@@ -27,11 +27,6 @@ const earlierCode = (): Content => markup`<div id="earlier-code" hidden>
 </div>`;
 
 const FAILURES = {
-  'may-not-read': {
-    title: 'You may not read this proposal',
-    advice: 'If you think that you should vote on it, ask its author to have you added to the team that approves it.',
-    next: listLink,
-  },
   'not-found': {
     title: 'There is nothing at this address',
     advice: 'Check that you have copied the whole link.',

@@ -33,7 +33,7 @@ function viewOf(screen: Screen): View {
 }
 
 const banner = ({ url, member }: Site): Content => markup`<header class="banner">
-  <a href="/"><img src=${assetPath('svg')} alt="" width="24" height="24" /><span>${new URL(url).hostname}</span></a>
+  <a href="/"><img src=${assetPath('svg')} alt="" width="24" height="24" /><span>${URL.parse(url)?.hostname ?? 'kubectl-chain'}</span></a>
   ${member !== undefined && markup`<span class="member">${member}</span><button class="link" data-action="lock">Lock</button>`}
 </header>`;
 

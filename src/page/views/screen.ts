@@ -3,7 +3,7 @@ import type { Review } from '../../review/review.ts';
 import type { Text } from '../../text/sentence.ts';
 
 export interface Site {
-  /** The page's origin, such as `https://vote.acme.example`. */
+  /** The page's origin, such as `https://vote.acme.example`. It is empty until the chain has told it. */
   readonly url: string;
   /** Who is logged in. */
   readonly member?: string | undefined;
@@ -48,6 +48,8 @@ export interface ResultScreen {
   readonly state: string;
   readonly progress: Text;
   readonly waiting: readonly Waiting[];
+  /** A release has one proposal for each cluster, and each needs a ballot. */
+  readonly nextInRelease?: number | undefined;
 }
 
 /** A valid link, before the passkey is created. */
@@ -58,6 +60,8 @@ export interface EnrolScreen {
   /** Who signed the link. It is an invitation unless that is `member`. */
   readonly by: string;
   readonly teams: readonly string[];
+  /** In base64url. The device stores it with the passkey, and returns it at each login. */
+  readonly userHandle: string;
 }
 
 export interface EnrolledScreen {
@@ -71,7 +75,7 @@ export interface EnrolledScreen {
 export interface FailureScreen {
   readonly kind: 'failure';
   /** It chooses the title and the advice. */
-  readonly cause: 'may-not-read' | 'not-found' | 'bad-link' | 'unreachable' | 'busy' | 'other';
+  readonly cause: 'not-found' | 'bad-link' | 'unreachable' | 'busy' | 'other';
   /** What is known beyond the cause, such as the message of an error. */
   readonly detail?: Text | undefined;
 }

@@ -36,7 +36,7 @@ const OUTCOMES: Readonly<Record<string, string>> = {
   REJECTED: 'Your vote is counted, and the proposal is rejected.',
 };
 
-export function resultView({ id, choice, state, progress, waiting }: ResultScreen): View {
+export function resultView({ id, choice, state, progress, waiting, nextInRelease }: ResultScreen): View {
   const title = `You ${choice === 'approve' ? 'approved' : 'rejected'} proposal/${id}`;
   return {
     title,
@@ -44,6 +44,11 @@ export function resultView({ id, choice, state, progress, waiting }: ResultScree
         ${headline(choice === 'approve' ? 'done' : 'rejected', title)}
         <p>${OUTCOMES[state] ?? `The proposal is now ${state.toLowerCase()}.`}</p>
         <p class="box">Votes: ${progress}</p>
+        ${
+          nextInRelease !== undefined &&
+          markup`<p>This release needs your vote for another cluster too.</p>
+            <a class="button primary" href=${`/proposals/${nextInRelease}`}>Continue with proposal/${nextInRelease}</a>`
+        }
         <p><a href=${`/proposals/${id}`}>Read it again</a></p>
         ${feedback()}
         ${waiting.length === 0 && markup`<p class="faint">Nothing else is waiting for you.</p>`}

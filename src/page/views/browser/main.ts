@@ -69,7 +69,7 @@ async function openLink(): Promise<void> {
 
 async function enrol(button: HTMLElement): Promise<void> {
   write('progress', 'Step 1 of 2: creating your passkey…');
-  newPasskey ??= await createPasskey(button.dataset['member'] ?? '', button.dataset['org'] ?? '');
+  newPasskey ??= await createPasskey(button.dataset);
   button.textContent = 'Test the passkey';
   write('progress', 'Step 2 of 2: testing your passkey…');
   const terms = { link: link(), publicKey: newPasskey.publicKey };
@@ -160,10 +160,19 @@ async function follow(): Promise<void> {
   }
 }
 
+/** The cookie of a new passkey begins to work when the member's terminal has confirmed it. */
+async function checkConfirmation(): Promise<void> {
+  if (byId('unconfirmed') === null || document.hidden) return;
+  if ((await request('/version').catch(() => undefined)) === undefined) return;
+  byId('unconfirmed')?.remove();
+  reveal('confirmed');
+  focusTitle();
+}
+
 async function keepFollowing(): Promise<never> {
   for (;;) {
     await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
-    await follow();
+    await Promise.all([follow(), checkConfirmation()]);
   }
 }
 

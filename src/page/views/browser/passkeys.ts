@@ -22,12 +22,12 @@ export interface NewPasskey {
   readonly publicKey: string;
 }
 
-export async function createPasskey(member: string, org: string): Promise<NewPasskey> {
+export async function createPasskey({ member = '', org = '', userHandle = '' }: DOMStringMap): Promise<NewPasskey> {
   needPasskeys();
   const credential = (await navigator.credentials.create({
     publicKey: {
       rp: { name: org },
-      user: { id: new TextEncoder().encode(member), name: member, displayName: member },
+      user: { id: bytesOf(userHandle), name: member, displayName: member },
       // Nobody checks this challenge. The trial signature proves the key instead.
       challenge: crypto.getRandomValues(new Uint8Array(32)),
       pubKeyCredParams: [{ type: 'public-key', alg: ES256 }],

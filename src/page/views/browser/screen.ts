@@ -46,7 +46,7 @@ export function arrange(): void {
   reveal('changed', hasNewTerms());
   reveal('choices', !hasNewTerms() && !isRejecting);
   reveal('rejection', !hasNewTerms() && isRejecting);
-  if (!hasPasskeys() && document.querySelector('.primary:not([data-action=reload])')) report(new DOMException());
+  if (!hasPasskeys() && document.querySelector('button.primary:not([data-action=reload])')) report(new DOMException());
 }
 
 export function focusTitle(): void {
