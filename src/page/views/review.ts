@@ -18,7 +18,9 @@ const withoutFlag = (review: Review): Review =>
 export function reviewView({ id, review, voting, shown }: ReviewScreen): View {
   const path = `/proposals/${id}`;
   const state = review.proposal?.state ?? 'OPEN';
-  const canVote = voting.approveRefusal === undefined || voting.rejectRefusal === undefined;
+  const canApprove = voting.approveRefusal === undefined && voting.voted !== 'approve';
+  const canReject = voting.rejectRefusal === undefined && voting.voted !== 'reject';
+  const canVote = canApprove || canReject;
   return {
     title: `Review of proposal/${id}`,
     body: markup`<div id="changed" class="box warning" tabindex="-1" hidden>
@@ -31,7 +33,10 @@ export function reviewView({ id, review, voting, shown }: ReviewScreen): View {
         <a id="folding" data-action="follow" href=${review.isFull ? path : `${path}?full`}>${review.isFull ? 'Show less' : 'Show all'}</a>
       </p>
       <section id="vote" class=${canVote && state === 'OPEN' ? 'vote sticky' : 'vote'} aria-label="Your vote" data-shown=${shown} data-terms=${review.termsHash ?? ''}>
-        <div class="column">${standing(voting)}${feedback()}${canVote ? choices(id, voting) : listLink()}</div>
+        <div class="column">
+          <p id="updated" class="faint" hidden>There is news since you opened this proposal. The review above is up to date.</p>
+          ${standing(voting)}${feedback()}${canVote ? choices(id, canApprove, canReject) : listLink()}
+        </div>
       </section>`,
   };
 }
@@ -48,13 +53,14 @@ function standing({ voted, approveRefusal, rejectRefusal }: Voting): Content {
 
 const choices = (
   id: number,
-  { approveRefusal, rejectRefusal }: Voting,
+  canApprove: boolean,
+  canReject: boolean,
 ): Content => markup`<div id="choices" class="buttons">
-    ${rejectRefusal === undefined && markup`<button id="start-rejecting" data-action="start-rejecting">Reject…</button>`}
-    ${approveRefusal === undefined && markup`<button id="approve" class="primary" data-action="approve">Approve</button>`}
+    ${canReject && markup`<button id="start-rejecting" data-action="start-rejecting">Reject…</button>`}
+    ${canApprove && markup`<button id="approve" class="primary" data-action="approve">Approve</button>`}
   </div>
   ${
-    rejectRefusal === undefined &&
+    canReject &&
     markup`<div id="rejection" hidden>
       <label for="reason">Why do you reject proposal/${id}?</label>
       <p id="reason-hint" class="faint">Your reason is signed with your vote, and other members can read it.</p>

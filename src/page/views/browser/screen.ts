@@ -69,6 +69,7 @@ export function show(next: Document, isUpdate = false): void {
     byId('changed')?.focus();
   } else if (isUpdate && kind === dataOf('screen', 'kind')) {
     if (folds().length === wereOpen.length) folds().forEach((fold, i) => (fold.open = wereOpen[i] ?? true));
+    reveal('updated');
     byId(focused)?.focus({ preventScroll: true });
     scrollTo(0, top);
   } else focusTitle();
