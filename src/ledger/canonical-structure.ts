@@ -36,7 +36,7 @@ export function checkVersion(json: Json | undefined, what: string): void {
   const version = memberOf(json, 'v');
   if (version !== undefined && version !== 1) throw new ChainError('LEDGER_VERSION', { what, version: shown(version) });
   const algorithm = memberOf(json, 'alg');
-  if (algorithm !== undefined && algorithm !== 'ed25519' && algorithm !== 'sshsig') {
+  if (algorithm !== undefined && algorithm !== 'ed25519' && algorithm !== 'sshsig' && algorithm !== 'passkey') {
     throw new ChainError('LEDGER_ALGORITHM', { what, algorithm: shown(algorithm) });
   }
 }
