@@ -9,23 +9,14 @@ import { canonicalJsonOf, memberOf } from './canonical-structure.ts';
 import {
   EMBEDDED_VALIDATORS_MAX,
   LEAF_BYTES_MAX,
+  PASSKEY_SIGNATURE_BYTES_MAX,
   SPOOL_ENTRIES_MAX,
   TX_BYTES_MAX,
   VALIDATORS_MAX,
 } from '../schema/limits.ts';
 import { otherCompanySchema, usedGrantSchema } from '../schema/grant.ts';
 import { chainSchemas } from '../schema/chain.ts';
-import {
-  base64,
-  count,
-  hash,
-  keyId,
-  leafIndex,
-  ms,
-  positive,
-  memberSignatureText,
-  validatorId,
-} from '../schema/scalars.ts';
+import { base64, count, hash, keyId, leafIndex, ms, positive, validatorId } from '../schema/scalars.ts';
 import { changesBetween } from './validator-changes.ts';
 
 /**
@@ -54,6 +45,9 @@ const txResultSchema: z.ZodType<TxResult> = z.strictObject({
 
 const prev = { object: count.nullable(), namespace: count.nullable() };
 
+/** A passkey makes the longest signatures. `decodeTransaction` checks the limit of each algorithm. */
+const signature = base64((PASSKEY_SIGNATURE_BYTES_MAX / 3) * 4).min(88);
+
 const leafSchema: z.ZodType<Leaf> = z.strictObject({
   v: z.literal(LEAF_VERSION),
   height: positive,
@@ -66,7 +60,7 @@ const leafSchema: z.ZodType<Leaf> = z.strictObject({
   tx: z.strictObject({
     payload: base64(TX_BYTES_MAX),
     payloadType: z.string().max(255),
-    signatures: z.array(z.strictObject({ keyid: keyId, sig: memberSignatureText })).length(1),
+    signatures: z.array(z.strictObject({ keyid: keyId, sig: signature })).length(1),
   }),
 });
 
