@@ -193,6 +193,20 @@ export function configSentence(change: ConfigChange, n: Naming = ALL_NAMES, know
     }
     case 'member-put': {
       const { org, member } = change;
+      if (member.url !== undefined) {
+        const page = say`the voting page${n.namesOrgs ? say` of ${named(org)}` : ''}`;
+        return say`${addOrChange(change)} ${page}${change.replaces === null ? '' : say`, to run`} at ${named(member.url)}`;
+      }
+      if (change.invitation !== undefined) {
+        const { teams } = change.invitation.link;
+        const seats =
+          teams.length === 0
+            ? ''
+            : say`, for ${teams.length === 1 ? say`team` : say`teams`} ${named(teams.join(', '))}`;
+        return change.replaces === null
+          ? say`add ${subject} with a passkey${seats}`
+          : say`give ${subject} a new passkey${seats}`;
+      }
       const before = known.organisation?.(org)?.members.find(({ name }) => name === member.name);
       const effects = memberEffects(before ?? member, member);
       const who = effects.length === 0 ? '' : words(`, who ${allOf(effects)}`);

@@ -3,7 +3,7 @@ import { collect, keyFlags, outputFlags, signingFlags } from '../core/terminal/f
 
 const roleFlag = [
   '--role <role>',
-  'role of the member: member, proposer (does not vote), operator, auditor, emergency or directory (for `members sync`); repeat for several; use "none" for a service broker',
+  'role of the member: member, proposer (does not vote), operator, auditor, emergency, directory (for `members sync`) or page (for the voting page); repeat for several; use "none" for a service broker',
   collect,
 ] as const;
 
@@ -67,12 +67,27 @@ export const keyCommands: readonly CommandDefinition[] = [
     run: async (terminal, _words, options) => (await import('./rotate-key.ts')).rotateKey(terminal, options),
   },
   {
+    usage: 'keys passkey',
+    description: 'add a passkey, with which you can vote on the voting page, or remove yours; this needs no vote',
+    examples: [
+      ['Get a link for your telephone, and confirm the passkey that you create there', 'keys passkey'],
+      ['Remove the passkey of a telephone that you have lost', 'keys passkey --lost'],
+    ],
+    flags: (command) =>
+      signingFlags(command)
+        .option('--lost', 'remove your passkey, and end every approval and access that still needs its vote')
+        .option('--no-wait', 'only print the link; confirm the passkey later with --code')
+        .option('--code <code>', 'after --no-wait: confirm the passkey whose code your telephone shows'),
+    run: async (terminal, _words, options) => (await import('./passkey.ts')).passkey(terminal, options),
+  },
+  {
     usage: 'keys freeze [member]',
     description:
       "suspend a lost or stolen key: your own or, if you are an operator, a colleague's; registering a new key then needs a vote",
     examples: [
       ['Freeze your own key', 'keys freeze'],
       ['As an operator, freeze the key of your colleague bob', 'keys freeze bob'],
+      ['As an operator, stop all passkeys, because the voting page may be hijacked', 'keys freeze page'],
     ],
     flags: signingFlags,
     run: async (terminal, [word], options) => (await import('./freeze-key.ts')).freezeKey(terminal, word, options),

@@ -31,7 +31,7 @@ export interface GenerateOptions extends KeyOptions {
   readonly output?: string;
 }
 
-const roles: readonly MemberRole[] = ['member', 'proposer', 'operator', 'auditor', 'emergency', 'directory'];
+const roles: readonly MemberRole[] = ['member', 'proposer', 'operator', 'auditor', 'emergency', 'directory', 'page'];
 
 /**
  * Creates a key pair: NAME.pem (encrypted, 0600) and NAME.descriptor.json, which the organisation sends to the others. The key signs the descriptor,
@@ -61,17 +61,23 @@ export async function importKey(
   await reportNewKey(terminal, options, 'imported', { name, keyFile, publicKey: key.publicKey });
 }
 
-/** Also checks the names of the member. Throws CLI_USAGE. */
-export function checkedRoles(name: string, options: GenerateOptions): readonly MemberRole[] {
+/** Throws CLI_USAGE. */
+export function checkMemberName(name: string): void {
   if (!/^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/.test(name))
     throw usageError(`"${name}": a member name may contain only lowercase letters, digits, - and .`);
+}
+
+/** Also checks the names of the member. Throws CLI_USAGE. */
+export function checkedRoles(name: string, options: GenerateOptions): readonly MemberRole[] {
+  checkMemberName(name);
   if (!LABEL_PATTERN.test(options.org)) throw usageError(`--org ${options.org}: must be an RFC 1123 label`);
   const wanted = options.role?.join() === 'none' ? [] : (options.role ?? ['member']);
   const unknown = wanted.find((role) => !roles.some((known) => known === role));
   if (unknown !== undefined)
     throw usageError(`--role ${unknown}: must be one of ${roles.join(', ')}, or "none" by itself`);
-  if (wanted.includes('directory') && wanted.some((role) => role !== 'directory'))
-    throw usageError('--role directory cannot be combined with another role: give the job a key of its own');
+  const sole = wanted.find((role) => role === 'directory' || role === 'page');
+  if (sole !== undefined && wanted.some((role) => role !== sole))
+    throw usageError(`--role ${sole} cannot be combined with another role: generate a separate key for it`);
   return roles.filter((role) => wanted.includes(role));
 }
 
@@ -92,13 +98,15 @@ async function reportNewKey(
 ): Promise<void> {
   const home = homeFolder(terminal.env);
   const descriptorFile = descriptorOfKey(keyFile);
-  const config = options.out === undefined ? readHomeConfig(home) : undefined;
+  const isForPage = options.role?.includes('page') === true;
+  const config = options.out === undefined && !isForPage ? readHomeConfig(home) : undefined;
   if (config !== undefined && config.defaultKey === '') writeHomeConfig(home, { ...config, defaultKey: name });
-  terminal.stderr(
-    `key: ${keyFile}\ndescriptor: ${descriptorFile}\nSend the descriptor to a colleague; it is not secret.\n` +
+  const next = isForPage
+    ? 'To register the voting page, run: kubectl chain propose page URL -f DESCRIPTOR\n'
+    : 'Send the descriptor to a colleague; it is not secret.\n' +
       'For a new installation, your colleague adds it with --member DESCRIPTOR, and sends you an invitation for: kubectl chain join\n' +
-      'For an existing installation, your colleague runs: kubectl chain propose member -f DESCRIPTOR. After the vote, check with: kubectl chain whoami\n',
-  );
+      'For an existing installation, your colleague runs: kubectl chain propose member -f DESCRIPTOR. After the vote, check with: kubectl chain whoami\n';
+  terminal.stderr(`key: ${keyFile}\ndescriptor: ${descriptorFile}\n${next}`);
   await printOutcome(terminal, options, `key/${name}`, outcome, {
     keyFile,
     descriptorFile,

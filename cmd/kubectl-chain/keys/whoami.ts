@@ -1,4 +1,7 @@
+import { passkeyCode } from '../../../src/client/passkey-link.ts';
 import { keyIdOf } from '../../../src/crypto/index.ts';
+import { pageOf, passkeyOfMember } from '../../../src/governance/members/passkeys.ts';
+import { ownOrganisation } from './passkey-link.ts';
 import { identityOf, type Identity } from '../core/chain/identity.ts';
 import { clusterNameOf, withSession, type Session } from '../core/chain/session.ts';
 import { userBindings } from '../../../src/review/chain/state-documents.ts';
@@ -22,6 +25,8 @@ interface IdentityJson {
   /** A file, or a key of ssh-agent. */
   readonly source: string;
   readonly frozen: boolean;
+  /** Only if the member has a passkey. */
+  readonly passkeyCode?: string;
 }
 
 const view = (nameOf: (id: string) => string): View<IdentityJson> => ({
@@ -41,6 +46,8 @@ export function whoami(terminal: Terminal, options: KeyOptions & ListOptions): P
     const identity = await identityOf(session, options);
     const { org, member, key } = identity;
     const nameOf = (id: string): string => (isForPerson(terminal, options) ? plainly(terminal, id) : id);
+    const own = await ownOrganisation(session, identity);
+    const passkey = passkeyOfMember(own, member);
     await printOne(terminal, options, view(nameOf), {
       chain: session.chain.name,
       org,
@@ -49,9 +56,19 @@ export function whoami(terminal: Terminal, options: KeyOptions & ListOptions): P
       keyId: keyIdOf(key.publicKey),
       source: key.origin,
       frozen: member.frozen === true,
+      ...(passkey && { passkeyCode: passkeyCode(passkey) }),
     });
     // A script asks only for the key, and must not wait for a login.
-    if (isTable(options)) tell(terminal, ...((await userWarnings(session, identity).catch(orUndefined)) ?? []));
+    if (!isTable(options)) return;
+    const page = pageOf(own);
+    if (page !== undefined && member.roles.includes('member') && member.frozen !== true)
+      tell(
+        terminal,
+        passkey === undefined
+          ? say`note: to vote at ${page.url}, add a passkey: ${command('kubectl chain keys passkey')}`
+          : say`note: your passkey for ${page.url} has the code ${passkeyCode(passkey)}`,
+      );
+    tell(terminal, ...((await userWarnings(session, identity).catch(orUndefined)) ?? []));
   });
 }
 

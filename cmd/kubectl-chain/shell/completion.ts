@@ -60,7 +60,7 @@ const choices: Readonly<Record<string, readonly string[]>> = {
   'wait --for': ['approved', 'executed', 'rejected'],
   '--wait-for': ['healthy'],
   'propose access --allow': ['exec', 'port-forward', 'delete-pod', 'restart', 'scale'],
-  '--role': ['member', 'proposer', 'operator', 'auditor', 'emergency', 'directory'],
+  '--role': ['member', 'proposer', 'operator', 'auditor', 'emergency', 'directory', 'page'],
 };
 const shells = Object.keys(scripts);
 

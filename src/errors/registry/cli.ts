@@ -159,7 +159,7 @@ export const cliErrors = {
     (p) => `the chain recorded the request (record ${p.index}) but refused it: ${p.meaning} [${p.code}]`,
     'See the record: kubectl chain show INDEX.',
   ),
-  CLI_WAIT_TIMEOUT: entry<{ what: string; state: string; seconds: number }>(
+  CLI_WAIT_TIMEOUT: entry<{ what: string; state: string; seconds: number; remedy?: string }>(
     504,
     (p) => `timed out after ${p.seconds} s waiting for ${p.what}: ${p.state}`,
     'Set a longer --timeout.',
@@ -305,6 +305,19 @@ export const cliErrors = {
     409,
     (p) => `${p.count} members are missing from the list, which is more than ${p.max}: ${p.names}`,
     'Nobody was frozen. Check whether the list is complete. If they have all left, run the command once with a higher --max-leavers.',
+  ),
+  CLI_NO_PAGE: entry<{ reason: string }>(
+    409,
+    (p) => p.reason,
+    'Register the page with `kubectl chain propose page URL -f page.descriptor.json`. After a freeze, its key must be a new one.',
+  ),
+  CLI_PASSKEY_CODE: entry<{ member: string; isWrong: boolean; remedy?: string }>(
+    400,
+    (p) =>
+      p.isWrong
+        ? `that is not the code of the passkey that is proposed for ${p.member}, so nothing was signed`
+        : `to approve this invitation, you need the code that ${p.member} sees, so nothing was signed`,
+    'Ask the newcomer for the code on their screen, and type it or give it with --code. If it does not match, somebody else has used the link: reject the proposal.',
   ),
   CLI_NOTHING: entry<{ what: string }>(400, (p) => `nothing to do: ${p.what}`, 'No action needed.'),
   CLI_OWN_NODE: entry<{ org: string }>(

@@ -1,6 +1,7 @@
 import type { ChainReader } from '../../client/reader.ts';
 import { marks } from '../../client/upgrade-marks.ts';
 import { nativeBackend } from '../../crypto/index.ts';
+import { ChainError } from '../../errors/chain-error.ts';
 import { nextAppVersion } from '../../execution/active-config.ts';
 import { KEY, tombstoneKey } from '../../execution/state-keys.ts';
 import { hasReceipts } from '../../modules/receipts/epoch.ts';
@@ -43,4 +44,10 @@ export async function rulesOf(reader: Pick<ChainReader, 'state'>): Promise<Rules
 /** The current version of the chain's rules, proven. */
 export async function appVersionInForce(reader: Pick<ChainReader, 'state'>): Promise<number> {
   return (await rulesOf(reader)).version;
+}
+
+/** Throws LEDGER_RULES if the chain must be upgraded first. */
+export async function requireRules(reader: Pick<ChainReader, 'state'>, needed: number): Promise<void> {
+  const appVersion = await appVersionInForce(reader);
+  if (appVersion < needed) throw new ChainError('LEDGER_RULES', { needed, appVersion });
 }

@@ -215,6 +215,8 @@ test('no other command has --dry-run', () => {
     'propose team',
     'propose people',
     'propose committee',
+    'propose page',
+    'keys passkey',
     'propose correction',
     'dispute',
     'invite',

@@ -1,18 +1,27 @@
 import type { SigningOptions } from '../../core/output/options.ts';
 import type { SourceFlags } from '../../../../src/review/proposal/source.ts';
 import type { CommandDefinition, Example } from '../../core/terminal/command-definition.ts';
-import { reviewFlags, signingFlags } from '../../core/terminal/flags.ts';
+import { collect, reviewFlags, signingFlags } from '../../core/terminal/flags.ts';
 
 const reasonFlag = [
   '-m, --reason <text>',
   'reason for your vote, stored in the log; if you are the author and the proposal still needs a reason, it is also used for that',
 ] as const;
 
+const codeFlag = [
+  '--code <code>',
+  "to approve an invitation: the code on the newcomer's screen (default: ask for it); repeat for several",
+  collect,
+] as const;
+
 const ballotCommand = (choice: 'approve' | 'reject', ...examples: [Example, ...Example[]]): CommandDefinition => ({
   usage: `${choice} <proposal...>`,
   description: `review proposals and ${choice} them; the same as vote --${choice}`,
   examples,
-  flags: (command) => reviewFlags(signingFlags(command).option(...reasonFlag)),
+  flags: (command) => {
+    signingFlags(command).option(...reasonFlag);
+    return reviewFlags(choice === 'approve' ? command.option(...codeFlag) : command);
+  },
   run: async (terminal, words, options: object) =>
     (await import('./vote.ts')).vote(terminal, words, { ...options, [choice]: true }),
 });
@@ -33,7 +42,8 @@ export const voteCommands: readonly CommandDefinition[] = [
           .option('--approve', 'vote for the proposal')
           .option('--reject', 'vote against the proposal')
           .option('--abstain', 'vote neither for nor against')
-          .option(...reasonFlag),
+          .option(...reasonFlag)
+          .option(...codeFlag),
       ),
     run: async (terminal, words, options) =>
       words.length === 0

@@ -11,6 +11,7 @@ import { usageError } from '../../../../src/errors/usage-error.ts';
 import { checkedComment, sendComment } from './comment.ts';
 import { castBallots, review, showReviews, type Reviewed, type VoteOptions } from './vote.ts';
 import { approvesAsAuthor, awaitsReason, missingReason } from './give-reason.ts';
+import { checkCodes } from './invitation-code.ts';
 import { matchingReason } from '../../core/proposals/required-reason.ts';
 import { plainly, tell, warn } from '../../core/terminal/tell.ts';
 import { awaitsSigner, roleRefusal, signerBeforePassphrase, tellWhoVotes } from '../../core/proposals/who-votes.ts';
@@ -25,7 +26,7 @@ const ACTIONS: Readonly<Record<Action, string>> = {
 /** `vote` without a number: shows each proposal that waits for this member, oldest first, and asks what to do. Returns the exit code. */
 export async function voteInTurn(terminal: Terminal, options: VoteOptions): Promise<number> {
   // Nobody may approve by one flag whatever happens to be open.
-  if ([options.approve, options.reject, options.abstain, options.yes].includes(true))
+  if ([options.approve, options.reject, options.abstain, options.yes].includes(true) || options.code !== undefined)
     throw usageError(
       'name the proposals, as in `kubectl chain approve 7`, or run `kubectl chain vote` alone to be asked about each',
     );
@@ -104,6 +105,7 @@ async function decide(
       if (text.trim() !== '') await sendComment(session, identity, ids[0] ?? 0, checkedComment(text), options);
       continue;
     }
+    if (action === 'approve') await checkCodes(terminal, reviewed, options);
     const reason =
       action === 'approve' && lacking !== undefined
         ? await matchingReason(terminal, lacking.requirements, options)

@@ -29,6 +29,7 @@ import { confirm } from '../../core/terminal/confirm.ts';
 import { paintDiff, type Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { ballotEffect } from './ballot-effect.ts';
+import { checkCodes, type CodeOptions } from './invitation-code.ts';
 import { stopNote } from './stopping.ts';
 import { approvesAsAuthor, awaitsReason, checkApprovable, giveReason, lackingBeforePassphrase } from './give-reason.ts';
 import { mayVote, type Person } from '../../../../src/governance/author.ts';
@@ -42,7 +43,7 @@ import type { Text } from '../../../../src/text/sentence.ts';
 import { inline } from '../../../../src/text/terminal.ts';
 import { signerBeforePassphrase, voteRefusal } from '../../core/proposals/who-votes.ts';
 
-export interface VoteOptions extends SigningOptions, PagerOptions {
+export interface VoteOptions extends SigningOptions, PagerOptions, CodeOptions {
   readonly approve?: boolean;
   readonly reject?: boolean;
   readonly abstain?: boolean;
@@ -171,6 +172,7 @@ async function voteOn(
   for (const { proposal } of choice === 'approve' ? reviewed : [])
     if (awaitsReason(proposal))
       tell(terminal, `note: you sign proposal/${proposal.id} as its author, with the reason: ${options.reason ?? ''}`);
+  if (choice === 'approve') await checkCodes(terminal, reviewed, options);
   if (options.dryRun === true) {
     const outcome = `would be voted ${choice} as ${signerName(identity)} (dry run)`;
     for (const name of names) await printOutcome(terminal, options, name, outcome);

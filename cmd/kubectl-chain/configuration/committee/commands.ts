@@ -131,6 +131,22 @@ export const committeeCommands: readonly CommandDefinition[] = [
       (await import('./propose-committee.ts')).proposeCommittee(terminal, options),
   },
   {
+    usage: 'propose page [url]',
+    description: 'propose to register, move or remove the voting page, on which members vote with a passkey',
+    examples: [
+      ['Register the page', 'propose page https://vote.acme.example -f page.descriptor.json'],
+      ['Move it to another address', 'propose page https://approve.acme.example'],
+      ['Remove it', 'propose page --remove'],
+    ],
+    flags: (command) =>
+      proposalFlags(command)
+        .option('-f, --filename <file>', "descriptor of the page's key (default: keep the key)", collect)
+        .option('--remove', 'remove the page, so that no passkey can vote')
+        .option('--apply', 'also add your vote, and wait for the others; rerun the command to continue')
+        .option('--timeout <duration>', 'with --apply: how long to wait for the votes (default: no limit)'),
+    run: async (terminal, [url], options) => (await import('./propose-page.ts')).proposePage(terminal, url, options),
+  },
+  {
     usage: 'propose team <name>',
     description: 'propose to create, change or delete a team that policies can name as approvers',
     examples: [

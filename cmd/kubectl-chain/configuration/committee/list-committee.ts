@@ -2,11 +2,12 @@ import { keyIdOf } from '../../../../src/crypto/index.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import { isInCommittee } from '../../../../src/governance/electors.ts';
 import { isLeaver } from '../../../../src/governance/members/leavers.ts';
+import { hasOnlyPasskey, passkeyOfMember } from '../../../../src/governance/members/passkeys.ts';
 import { idOf } from '../../../../src/governance/teams/roster.ts';
 import { readTeams } from '../../../../src/review/chain/staff.ts';
 import { hasReplicas, replicaNumber } from '../../../../src/governance/replicas.ts';
 import { joinerKey, JOINERS_KEY } from '../../../../src/modules/committee/state-keys.ts';
-import type { Validator } from '../../../../src/types/chain.ts';
+import type { Member, Organisation, Validator } from '../../../../src/types/chain.ts';
 import { organisations } from '../../../../src/review/chain/state-documents.ts';
 import { withReadSession } from '../../core/chain/session.ts';
 import { documentOf, documentsBy } from '../../../../src/review/chain/state-documents.ts';
@@ -29,6 +30,16 @@ interface MemberJson {
   /** Whether the member votes on the configuration. */
   readonly committee: boolean;
   readonly teams: readonly string[];
+  /** `only`: the member has no terminal. `ended`: nor a passkey that can sign now. Absent for a member with only a terminal. */
+  readonly passkey?: 'yes' | 'only' | 'ended';
+  /** Only for the voting page. */
+  readonly url?: string;
+}
+
+function passkeyState(org: Organisation, member: Member): Pick<MemberJson, 'passkey'> {
+  const isValid = passkeyOfMember(org, member) !== undefined;
+  if (hasOnlyPasskey(member)) return { passkey: isValid ? 'only' : 'ended' };
+  return isValid ? { passkey: 'yes' } : {};
 }
 
 const freezeMark = ({ frozen, frozenByDirectory }: MemberJson): string =>
@@ -49,26 +60,36 @@ const memberView: View<MemberJson> = {
   ],
 };
 
+/** It comes last, and only once it has an entry, so that it moves no column that a script reads. */
+const passkeyColumn = { header: 'PASSKEY', cell: ({ passkey, url }: MemberJson): string => passkey ?? url ?? '' };
+
 export async function members(terminal: Terminal, options: ListOptions & { readonly teams?: boolean }): Promise<void> {
   if (options.teams === true) return listTeams(terminal, options);
   await withReadSession(terminal, options, async (session) => {
     const [orgs, teams] = await Promise.all([organisations(session), readTeams(session)]);
-    const found = orgs.flatMap(({ name: org, votesRequired, members: people, leavers = [] }) =>
-      people.map(({ name, roles, key, frozen = false }) => ({
-        org,
-        name,
-        roles,
-        votesRequired,
-        key,
-        keyId: keyIdOf(key),
-        frozen,
-        frozenByDirectory: isLeaver({ leavers }, name),
-        committee: isInCommittee(orgs, { org, member: name }),
-        teams: teams.filter((team) => team.members.includes(idOf({ org, member: name }))).map((team) => team.name),
-      })),
+    const found = orgs.flatMap((own) =>
+      own.members.map((member): MemberJson => {
+        const { name: org, votesRequired } = own;
+        const { name, roles, key, url, frozen = false } = member;
+        return {
+          org,
+          name,
+          roles,
+          votesRequired,
+          key,
+          keyId: keyIdOf(key),
+          frozen,
+          frozenByDirectory: isLeaver(own, name),
+          committee: isInCommittee(orgs, { org, member: name }),
+          teams: teams.filter((team) => team.members.includes(idOf({ org, member: name }))).map((team) => team.name),
+          ...passkeyState(own, member),
+          ...(url !== undefined && { url }),
+        };
+      }),
     );
     const omitsOrg = orgs.length === 1 && isForPerson(terminal, options);
     const columns = memberView.columns.filter(({ header }) => !omitsOrg || header !== 'ORG');
+    if (found.some((member) => passkeyColumn.cell(member) !== '')) columns.push(passkeyColumn);
     await printList(terminal, options, { ...memberView, columns }, found);
   });
 }

@@ -2,8 +2,9 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Person } from '../../../../src/governance/author.ts';
 import { isLeaver } from '../../../../src/governance/members/leavers.ts';
+import { hasOnlyPasskey, isPage } from '../../../../src/governance/members/passkeys.ts';
 import { idOf } from '../../../../src/governance/teams/roster.ts';
-import type { Member, Organisation } from '../../../../src/types/chain.ts';
+import type { Member, Organisation, Team } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { versionOf } from '../../../../src/review/configuration/comparison.ts';
@@ -48,6 +49,7 @@ export async function memberChanges(
     const { org } = one;
     const before = memberNamed(orgs, personIn(one));
     const member = { ...one.member, ...(before?.chat !== undefined && { chat: before.chat }) };
+    checkKind(before, member);
     return putIfChanged(before, member, (replaces) => ({ type: 'member-put', org, member, replaces }));
   });
   const deletions = removed.flatMap((person): ConfigChange[] => {
@@ -72,6 +74,16 @@ export async function memberChanges(
   ];
 }
 
+/** The page and a member without a terminal may be in a printed list, but most changes do not fit them. Throws CLI_USAGE. */
+function checkKind(before: Member | undefined, member: Member): void {
+  const { name, key, roles, url } = member;
+  const isSame = before?.key === key && before.url === url && before.roles.join() === roles.join();
+  if (!isSame && [before ?? member, member].some(isPage))
+    throw usageError(`to register or change the voting page ${name}, use kubectl chain propose page`);
+  if (hasOnlyPasskey(member) && roles.join() !== 'member')
+    throw usageError(`${name} has no terminal, and so can have only the role member`);
+}
+
 /** The chain itself takes a leaver out of the committee, but refuses to leave it too small. */
 function seatChanges(
   org: Organisation,
@@ -82,6 +94,8 @@ function seatChanges(
   const nonVoters = own.filter(({ roles }) => !roles.includes('member')).map(({ name }) => name);
   if (joinsCommittee && nonVoters.length > 0)
     throw usageError('--committee: only members with the role "member" can be in the committee');
+  if (joinsCommittee && own.some(hasOnlyPasskey))
+    throw usageError('--committee: a member without a terminal cannot be in the committee');
   // Until a committee is named, every voter is in it.
   if (org.committee === undefined) return [];
   const leaving = [...removed.filter((one) => one.org === org.name).map(({ member }) => member), ...nonVoters];
@@ -109,6 +123,15 @@ function thawOf(orgs: readonly Organisation[], person: Person): readonly ConfigC
   return [{ type: 'member-thaw', org, name, replaces: versionOf(before) }];
 }
 
+/** The team of `--team`. Throws CLI_USAGE. */
+export function teamNamed(teams: readonly Team[], name: string): Team {
+  const found = teams.find((team) => team.name === name);
+  if (found !== undefined) return found;
+  throw usageError(
+    `--team ${name}: there is no such team (existing teams: ${teams.map((team) => team.name).join(', ') || 'none'}); to create one, use kubectl chain propose team`,
+  );
+}
+
 async function joinTeams(
   session: Session,
   newcomer: StatedMember,
@@ -119,11 +142,7 @@ async function joinTeams(
     throw usageError('--team: only members with the role "member" can be in a team');
   const teams = await readTeams(session);
   return [...new Set(names)].flatMap((name) => {
-    const before = teams.find((team) => team.name === name);
-    if (before === undefined)
-      throw usageError(
-        `--team ${name}: there is no such team (existing teams: ${teams.map((team) => team.name).join(', ') || 'none'}); to create one, use kubectl chain propose team`,
-      );
+    const before = teamNamed(teams, name);
     const team = { name, members: [...new Set([...before.members, idOf(personIn(newcomer))])].sort() };
     return putIfChanged(before, team, (replaces) => ({ type: 'team-put', ...team, replaces }));
   });

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { openMemberDescriptor, type MemberDescriptor } from '../../../../src/client/descriptor.ts';
 import { canonicalJson, decodeWith } from '../../../../src/codec/index.ts';
 import type { FileDocument } from '../../../../src/files/documents.ts';
-import { memberSchema } from '../../../../src/schema/chain.ts';
+import { votedMemberSchema } from '../../../../src/schema/chain.ts';
 import type { Organisation } from '../../../../src/types/chain.ts';
 import { apiVersion } from '../../core/output/print.ts';
 import { contentError } from '../../core/terminal/home.ts';
@@ -26,6 +26,8 @@ const printedSchema = z.strictObject({
   frozenByDirectory: z.boolean().optional(),
   committee: z.boolean().optional(),
   teams: z.array(z.string()).optional(),
+  passkey: z.string().optional(),
+  url: z.string().optional(),
 });
 
 /** A descriptor proves that its author has the key. For a registered key this was proven before, so a printed member with other roles is accepted too. */
@@ -33,8 +35,9 @@ export function memberIn(document: FileDocument, orgs: readonly Organisation[]):
   if ((document.value as { readonly kind?: unknown }).kind !== 'Member')
     return { ...openMemberDescriptor(document.placeOf([]).file, canonicalJson(document.value)), isDescriptor: true };
   const printed = document.check(() => decodeWith(printedSchema, document.value, 'Member'));
-  const { name, key, roles } = printed;
-  const member = document.check(() => decodeWith(memberSchema, { name, key, roles }, 'Member'));
+  const { name, key, roles, url } = printed;
+  const stated = { name, key, roles, ...(url !== undefined && { url }) };
+  const member = document.check(() => decodeWith(votedMemberSchema, stated, 'Member'));
   const org = orgs.find((one) => one.name === printed.org);
   if (org?.members.some((one) => one.name === name && one.key === key) !== true)
     throw contentError(

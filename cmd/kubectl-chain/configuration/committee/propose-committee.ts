@@ -1,10 +1,9 @@
 /** `propose committee`: who votes on the configuration for an organisation. */
 import { counted } from '../../../../src/codec/english.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { committeeOf, voters } from '../../../../src/governance/electors.ts';
-import { idOf, personOf, voterIds } from '../../../../src/governance/teams/roster.ts';
-import { appVersionInForce } from '../../../../src/review/chain/app-version.ts';
+import { idOf, personOf, terminalsOnly, voterIds } from '../../../../src/governance/teams/roster.ts';
+import { requireRules } from '../../../../src/review/chain/app-version.ts';
 import { organisations } from '../../../../src/review/chain/state-documents.ts';
 import { missingIn } from '../../../../src/review/configuration/change-review.ts';
 import type { Organisation } from '../../../../src/types/chain.ts';
@@ -24,12 +23,12 @@ export async function proposeCommittee(terminal: Terminal, options: CommitteeOpt
   const { add = [], remove = [] } = options;
   if (add.length + remove.length === 0) throw usageError('give --add or --remove with a member');
   return proposeConfig(terminal, options, async (session, { org: own }) => {
-    const appVersion = await appVersionInForce(session.reader);
-    if (appVersion < SINCE_VERSION.teams)
-      throw new ChainError('LEDGER_RULES', { needed: SINCE_VERSION.teams, appVersion });
+    await requireRules(session.reader, SINCE_VERSION.teams);
     const orgs = await organisations(session);
     const seated = orgs.flatMap((org) => committeeOf(org).map(({ name }) => idOf({ org: org.name, member: name })));
     const added = membersIn(add, own, voterIds(orgs), 'is not a voting member: see kubectl chain members');
+    const [unable] = missingIn(voterIds(orgs.map(terminalsOnly)), added);
+    if (unable !== undefined) throw usageError(`${unable} has no terminal, and so cannot be in the committee`);
     const removed = membersIn(remove, own, seated, 'is not in the committee: see kubectl chain members');
     const both = added.find((id) => removed.includes(id));
     if (both !== undefined) throw usageError(`${both} is given with both --add and --remove`);

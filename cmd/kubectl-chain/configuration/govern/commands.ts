@@ -33,6 +33,11 @@ export const governFlags = (command: Command): Command =>
       collect,
     );
 
+export const passkeysFlag = [
+  '--passkeys <n>',
+  'let this many approvals of a change come from passkeys on the voting page, or 0 for none (default: as before, or 0)',
+] as const;
+
 export const governCommands: readonly CommandDefinition[] = [
   {
     usage: 'propose govern <namespace...>',
@@ -44,6 +49,7 @@ export const governCommands: readonly CommandDefinition[] = [
       ['Let a pipeline run Helm in the namespace', 'propose govern shop --deployer system:serviceaccount:ci:release'],
       ['Require a ticket number in the reason of each change', "propose govern shop --require-reason 'SHOP-[0-9]+'"],
       ['Give a namespace to a team', 'propose govern pay --team pay'],
+      ['Let one approval come from a telephone', 'propose govern shop --passkeys 1'],
       ['Remove a deployer', 'propose govern shop --remove-deployer bob@example.com'],
     ],
     flags: (command) =>
@@ -58,6 +64,7 @@ export const governCommands: readonly CommandDefinition[] = [
           'remove this deployer from every policy that covers the namespace; repeat for several',
           collect,
         )
+        .option(...passkeysFlag)
         .option('--no-require-reason', 'no longer require a reason')
         // Scripts of the last release may give this flag. What it asked for is now the only behaviour.
         .addOption(new Option('--keep-rules').hideHelp())

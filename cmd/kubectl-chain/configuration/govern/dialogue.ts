@@ -14,6 +14,7 @@ export interface GovernOptions extends SigningOptions, RoleOptions {
   readonly templates?: TemplateMode;
   /** False removes the pattern. */
   readonly requireReason?: string | false;
+  readonly passkeys?: string;
 }
 
 export const hasApiServer = ({ env }: Terminal, options: SigningOptions): boolean =>

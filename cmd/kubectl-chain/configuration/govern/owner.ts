@@ -5,7 +5,7 @@ import { usageError } from '../../../../src/errors/usage-error.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';
 import { teamRule } from '../../../../src/governance/teams/owners.ts';
 import { readTeams } from '../../../../src/review/chain/staff.ts';
-import { withReasonOf } from '../../../../src/review/configuration/policies/handover.ts';
+import { withExtrasOf } from '../../../../src/review/configuration/policies/handover.ts';
 import { didYouMean } from '../../../../src/text/nearest.ts';
 import type { Team } from '../../../../src/types/chain.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
@@ -40,6 +40,6 @@ export function withOwner(spec: PolicySpec, team: string | false | undefined, st
   if (team === undefined || team === (spec.owner ?? false)) return spec;
   const { owner: _owner, ...unowned } = spec;
   return team === false
-    ? { ...unowned, require: withReasonOf(spec, standard.require) }
-    : { ...unowned, owner: team, require: withReasonOf(spec, teamRule(team)) };
+    ? { ...unowned, require: withExtrasOf(spec, standard.require) }
+    : { ...unowned, owner: team, require: withExtrasOf(spec, teamRule(team)) };
 }

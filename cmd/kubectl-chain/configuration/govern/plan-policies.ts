@@ -20,6 +20,7 @@ import { withControllers } from './choose-controllers.ts';
 import { deployerWarnings, forControllers, withDeployers } from './choose-deployers.ts';
 import { type GovernOptions, hasApiServer } from './dialogue.ts';
 import { refuse, warnOfDrivers, warnOfMissing } from './namespaces.ts';
+import { passkeysOption, withPasskeys } from './passkeys.ts';
 import { votesText, type Electorate } from '../../../../src/review/configuration/policies/required-votes.ts';
 import { withTemplates } from './store-templates.ts';
 import { freeLines, inventoryLine, inventoryWarnings, warnModeLines } from './summary.ts';
@@ -52,7 +53,9 @@ const LISTED_AT_ONCE = 2;
 const USUAL_WAYS: readonly (typeof COVERS)[number][] = ['accounts', 'rbac'];
 
 /** Inspects the cluster, says what the policies will do there, and returns them with the user's choices, followed by the other policies that change. */
-export async function planPolicies(terminal: Terminal, options: GovernOptions, plan: Plan): Promise<readonly Named[]> {
+export async function planPolicies(terminal: Terminal, options: GovernOptions, given: Plan): Promise<readonly Named[]> {
+  const cap = passkeysOption(options.passkeys);
+  const plan = { ...given, drafts: given.drafts.map(({ name, spec }) => ({ name, spec: withPasskeys(spec, cap) })) };
   const [unknown] = missingIn([...COVERS, 'all'], options.cover ?? []);
   if (unknown !== undefined)
     refuse(`--cover ${unknown}: this is not a known way into a namespace`, `Give ${COVERS.join(', ')}, or all.`);

@@ -34,10 +34,11 @@ import { standardSpec } from '../../../../src/review/configuration/policies/stan
 import { chooseRoles } from './choose-roles.ts';
 import { roleEvidence } from './role-evidence.ts';
 import { checkPattern } from '../../../../src/governance/reasons/matcher.ts';
-import { appVersionInForce } from '../../../../src/review/chain/app-version.ts';
+import { appVersionInForce, requireRules } from '../../../../src/review/chain/app-version.ts';
 import { CLUSTER_WIDE } from '../../../../src/review/configuration/policies/cluster-wide.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { checkOwner, withOwner } from './owner.ts';
+import { passkeysOption } from './passkeys.ts';
 import { warn } from '../../core/terminal/tell.ts';
 
 interface Options extends SigningOptions, GovernOptions, RemovalOptions {
@@ -55,6 +56,7 @@ const GOVERNING_FLAGS: readonly (keyof Options)[] = [
   'cover',
   'templates',
   'requireReason',
+  'passkeys',
   'scheduler',
   'autoscaler',
   'replace',
@@ -73,7 +75,9 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
   const { requireReason } = options;
   // Before the question for the passphrase.
   if (typeof requireReason === 'string') checkPattern(requireReason);
+  const passkeys = passkeysOption(options.passkeys) ?? 0;
   return proposeConfig(terminal, options, async (session) => {
+    if (passkeys > 0) await requireRules(session.reader, SINCE_VERSION.passkeys);
     const appVersion = await appVersionInForce(session.reader);
     if (typeof options.team === 'string') await checkOwner(session, options.team, appVersion);
     const orgs = await electorate(session);

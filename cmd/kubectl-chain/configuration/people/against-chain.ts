@@ -1,6 +1,7 @@
 /** The mistakes of a file of people that only the chain shows. The chain would refuse most of them too, but without a line. */
 import { keyMaterialOf } from '../../../../src/codec/ssh-key.ts';
 import { committeeOf } from '../../../../src/governance/electors.ts';
+import { hasOnlyPasskey, isPage } from '../../../../src/governance/members/passkeys.ts';
 import { idOf, namesIn } from '../../../../src/governance/teams/roster.ts';
 import { frozenPolicies, unstaffedPolicies } from '../../../../src/governance/teams/staffing.ts';
 import { policiesNaming, staffAfter } from '../../../../src/review/configuration/committee/staff.ts';
@@ -10,7 +11,7 @@ import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { seatsProblem } from '../committee/propose-committee.ts';
 import type { Mistakes } from './mistakes.ts';
 import { isUnchanged } from './people-changes.ts';
-import type { ListedPerson, PeopleFile } from './people-file.ts';
+import { PASSKEY, type ListedPerson, type PeopleFile } from './people-file.ts';
 import type { PresentPeople } from './present-people.ts';
 
 const ONE_LEAVER = 'To remove somebody anyway, use kubectl chain propose member --delete NAME';
@@ -26,6 +27,8 @@ export function checkPerson(mistakes: Mistakes, person: ListedPerson, present: P
   const { at, name, describedOrg, users } = person;
   const { org, cluster, bindings, policies } = present;
   const before = org.members.find((one) => one.name === name);
+  if ([before ?? person, person].some(isPage))
+    return mistakes.add(at, 'the voting page does not belong in this file: use kubectl chain propose page');
   mistakes.add([...at, 'key'], keyProblem(person, present));
   if (describedOrg !== undefined && describedOrg !== org.name)
     mistakes.add([...at, 'key'], `this descriptor was made for the organisation ${describedOrg}, not for ${org.name}`);
@@ -43,14 +46,30 @@ export function checkPerson(mistakes: Mistakes, person: ListedPerson, present: P
   }
 }
 
+/** Members without a terminal join by an invitation, so a file that was right yesterday lacks them. It removes them only if it says so. */
+export function checkRemovals(mistakes: Mistakes, { people, remove }: PeopleFile, { org }: PresentPeople): void {
+  const isListed = (name: string): boolean => people.some((one) => one.name === name);
+  for (const [i, name] of remove.entries())
+    if (isListed(name)) mistakes.add(['remove', i], `${name} is also listed under people`);
+  for (const { name } of org.members.filter(hasOnlyPasskey))
+    if (!isListed(name) && !remove.includes(name))
+      mistakes.add(
+        ['people'],
+        `${name} has joined by an invitation, and is missing. Add {name: ${name}, key: ${PASSKEY}} here and ${name} to their teams, or write remove: [${name}]`,
+      );
+}
+
 /** The file never replaces a key: if it is out of date, that would bring back one that was lost or stolen. */
 function keyProblem({ name, key }: ListedPerson, { org, orgs }: PresentPeople): string | undefined {
   if (key === undefined) return undefined;
   const before = org.members.find((one) => one.name === name);
-  if (before !== undefined)
-    return before.key === key
+  if (before === undefined && key === PASSKEY)
+    return `${name} is not a member. Remove this entry, or first run kubectl chain invite ${name} --link`;
+  const inForce = before && hasOnlyPasskey(before) ? PASSKEY : before?.key;
+  if (inForce !== undefined)
+    return inForce === key
       ? undefined
-      : `${name} has another key on this chain. If the file is out of date, write key: ${before.key}. To replace the key, use kubectl chain propose member -f DESCRIPTOR`;
+      : `${name} has another key on this chain. If the file is out of date, write key: ${inForce}. To replace the key, use kubectl chain propose member -f DESCRIPTOR`;
   for (const { name: owner, members } of orgs) {
     const holder = members.find((one) => keyMaterialOf(one.key) === keyMaterialOf(key));
     if (holder !== undefined)

@@ -7,8 +7,8 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { putIfChanged } from '../../core/config/propose-config.ts';
 import { committeeChange } from '../committee/propose-committee.ts';
 import { unmapping } from '../committee/user-mappings.ts';
-import type { ListedPerson, PeopleFile } from './people-file.ts';
-import { ownTeams, type PresentPeople } from './present-people.ts';
+import { PASSKEY, type ListedPerson, type PeopleFile } from './people-file.ts';
+import { listableMembers, ownTeams, type PresentPeople } from './present-people.ts';
 
 const isSameSet = (a: readonly string[], b: readonly string[]): boolean =>
   missingIn(a, b).length + missingIn(b, a).length === 0;
@@ -27,7 +27,7 @@ export const votersIn = ({ people }: PeopleFile): readonly string[] => people.fi
 export function peopleChanges(file: PeopleFile, present: PresentPeople): readonly ConfigChange[] {
   const { org, cluster, bindings } = present;
   const changesOf = (person: ListedPerson) => [...memberChange(person, present), ...userChanges(person, present)];
-  const leavers = org.members.filter(({ name }) => !file.people.some((one) => one.name === name));
+  const leavers = listableMembers(org).filter(({ name }) => !file.people.some((one) => one.name === name));
   const users = new Set(file.people.flatMap((one) => one.users));
   const unmapped = bindings.filter((binding) => {
     const isHere = binding.cluster === cluster;
@@ -57,8 +57,9 @@ export function peopleChanges(file: PeopleFile, present: PresentPeople): readonl
 }
 
 function memberChange(person: ListedPerson, { org }: PresentPeople): readonly ConfigChange[] {
-  const { name, key, roles, chat } = person;
+  const { name, roles, chat } = person;
   const before = org.members.find((one) => one.name === name);
+  const key = person.key === PASSKEY ? before?.key : person.key;
   if (key === undefined || (before !== undefined && isUnchanged(before, person))) return [];
   const member = { name, key, roles, ...(chat !== undefined && { chat }) };
   return putIfChanged(before, member, (replaces) => ({ type: 'member-put', org: org.name, member, replaces }));

@@ -18,11 +18,14 @@ import type { Terminal } from '../../core/terminal/terminal.ts';
 import { userProblem } from '../committee/user-mappings.ts';
 import type { Mistakes, Path } from './mistakes.ts';
 
+/** Stands for the key of a member without a terminal, which only an invitation can set. */
+export const PASSKEY = 'passkey';
+
 export interface ListedPerson {
   readonly at: Path;
   readonly name: string;
   /** Undefined after a mistake. */
-  readonly key: Member['key'] | undefined;
+  readonly key: Member['key'] | typeof PASSKEY | undefined;
   readonly roles: readonly MemberRole[];
   readonly chat: string | undefined;
   readonly users: readonly string[];
@@ -36,11 +39,13 @@ export interface PeopleFile {
   readonly people: readonly ListedPerson[];
   readonly committee: readonly string[] | undefined;
   readonly teams: ReadonlyMap<string, readonly string[]> | undefined;
+  /** Members without a terminal who leave. They join outside the file, so it is no sign of leaving that the file lacks them. */
+  readonly remove: readonly string[];
 }
 
 type Fields = Readonly<Record<string, unknown>>;
 
-const FILE_FIELDS = ['org', 'committee', 'teams', 'people'];
+const FILE_FIELDS = ['org', 'committee', 'teams', 'people', 'remove'];
 const PERSON_FIELDS = ['name', 'key', 'user', 'chat', 'roles'];
 const A_LABEL = 'at most 63 lowercase letters, digits and hyphens';
 const mapping = z.record(z.string(), z.unknown());
@@ -68,12 +73,13 @@ export async function readPeopleFile(
   for (const [i, entry] of (entries ?? []).entries())
     people.push(...(await readPerson({ terminal, mistakes, folder }, ['people', i], entry)));
 
-  const { org, committee, teams } = fields ?? {};
+  const { org, committee, teams, remove = [] } = fields ?? {};
   return {
     org: mistakes.read(['org'], label.optional(), org, 'the name of an organisation'),
     people,
     committee: committee === undefined ? undefined : readVoters(mistakes, ['committee'], committee, people),
     teams: teams === undefined ? undefined : readTeams(mistakes, teams, people),
+    remove: mistakes.read(['remove'], texts, remove, 'a list of names, such as [dave]') ?? [],
   };
 }
 
@@ -103,12 +109,13 @@ async function readPerson(reading: Reading, at: Path, entry: unknown): Promise<r
   if (name !== undefined) mistakes.once([...at, 'name'], `the name ${name}`);
 
   const keyText = read('key', z.string().min(1), 'a public key, or the path of a descriptor');
-  const publicKey = memberPublicKey.safeParse(keyText).data;
+  const publicKey = keyText === PASSKEY ? PASSKEY : memberPublicKey.safeParse(keyText).data;
   const descriptor = keyText && !publicKey ? await descriptorAt(reading, [...at, 'key'], keyText) : undefined;
   const key = publicKey ?? descriptor?.member.key;
-  if (key !== undefined) mistakes.once([...at, 'key'], `key ${keyMaterialOf(key)}`, 'this key');
-  if (key !== undefined && !nativeBackend.isRegistrableKey(key))
-    mistakes.add([...at, 'key'], 'this is not a valid public key');
+  if (key !== undefined && key !== PASSKEY) {
+    mistakes.once([...at, 'key'], `key ${keyMaterialOf(key)}`, 'this key');
+    if (!nativeBackend.isRegistrableKey(key)) mistakes.add([...at, 'key'], 'this is not a valid public key');
+  }
   if (descriptor !== undefined && name !== undefined && descriptor.member.name !== name)
     mistakes.add([...at, 'key'], `this is the descriptor of ${descriptor.member.name}, not of ${name}`);
 
@@ -117,6 +124,8 @@ async function readPerson(reading: Reading, at: Path, entry: unknown): Promise<r
   if (fields['roles'] === undefined && asked !== 'member')
     mistakes.add(at, `roles is missing, and the descriptor asks for [${asked}]: say which roles this member gets`);
   const roles = readRoles(mistakes, [...at, 'roles'], fields['roles']);
+  if (key === PASSKEY && roles.join() !== 'member')
+    mistakes.add([...at, 'roles'], 'a member without a terminal can have only the role member');
 
   const chat = read('chat', nameSchema.optional(), 'a chat name, such as U024BE7LH');
   const chatProblem = chat === undefined ? undefined : chatNameProblem('json', chat);
@@ -182,6 +191,8 @@ function readVoters(
     mistakes.once([...at, i], `${at.join('/')}/${name}`, name);
     if (person === undefined) mistakes.add([...at, i], `${name} is not listed under people`);
     else if (!person.roles.includes('member')) mistakes.add([...at, i], `${name} needs the role member to vote here`);
+    else if (person.key === PASSKEY && at[0] === 'committee')
+      mistakes.add([...at, i], `${name} has no terminal, and so cannot be in the committee`);
   }
   return names && [...new Set(names)];
 }

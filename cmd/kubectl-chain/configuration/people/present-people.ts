@@ -1,9 +1,10 @@
 /** What the chain has of the things that a file of people governs. */
 import { usageError } from '../../../../src/errors/usage-error.ts';
+import { isPage } from '../../../../src/governance/members/passkeys.ts';
 import { personOf } from '../../../../src/governance/teams/roster.ts';
 import { readStaff, type Staff } from '../../../../src/review/chain/staff.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
-import type { Organisation, Team, UserBinding } from '../../../../src/types/chain.ts';
+import type { Member, Organisation, Team, UserBinding } from '../../../../src/types/chain.ts';
 import { identityIfAny } from '../../core/chain/identity.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
 import type { KeyOptions } from '../../core/output/options.ts';
@@ -34,6 +35,9 @@ export async function presentPeople(session: Session, options: KeyOptions, named
     );
   return { ...staff, org, cluster, bindings };
 }
+
+/** The voting page is no person, so the file neither lists nor removes it. */
+export const listableMembers = ({ members }: Organisation): readonly Member[] => members.filter((one) => !isPage(one));
 
 /** The names of the team's members in this organisation. */
 export const ownMembers = ({ org }: PresentPeople, { members }: Team): readonly string[] =>

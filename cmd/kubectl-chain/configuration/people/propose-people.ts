@@ -2,6 +2,7 @@
 import { withoutOrg } from '../../../../src/client/sentences/naming.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import type { FileDocument } from '../../../../src/files/documents.ts';
+import { hasOnlyPasskey } from '../../../../src/governance/members/passkeys.ts';
 import { appVersionInForce } from '../../../../src/review/chain/app-version.ts';
 import { peopleEffects } from '../../../../src/review/configuration/committee/people-effects.ts';
 import { staffAfter } from '../../../../src/review/configuration/committee/staff.ts';
@@ -21,7 +22,7 @@ import { answer, tell, warn } from '../../core/terminal/tell.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { applyConfig, type ApplyOptions } from '../committee/apply-config.ts';
 import { updateNodeAccess } from '../committee/node-access.ts';
-import { checkPerson, checkRules, checkSeats } from './against-chain.ts';
+import { checkPerson, checkRemovals, checkRules, checkSeats } from './against-chain.ts';
 import { Mistakes } from './mistakes.ts';
 import { peopleChanges } from './people-changes.ts';
 import { readPeopleFile } from './people-file.ts';
@@ -83,6 +84,7 @@ async function planOf(session: Session, document: FileDocument, options: PeopleO
   const appVersion = await appVersionInForce(session.reader);
   checkRules(mistakes, file, appVersion);
   for (const person of file.people) checkPerson(mistakes, person, present);
+  checkRemovals(mistakes, file, present);
   const changes = peopleChanges(file, present);
   checkSeats(mistakes, changes, present);
   mistakes.throwIfAny();
@@ -127,8 +129,9 @@ function printDifferences(terminal: Terminal, { present, changes }: Plan): numbe
 /** The users of former members lose their access. Other subjects, such as a group that an administrator has added, keep theirs. */
 async function updateAccess(session: Session, { org, cluster, bindings }: PresentPeople): Promise<void> {
   const here = bindings.filter((one) => one.cluster === cluster);
-  const isMember = (name: string | null): boolean => org.members.some((one) => one.name === name);
-  const granted = here.filter((one) => one.org === org.name && isMember(one.member)).map(({ user }) => user);
+  const hasTerminal = (name: string | null): boolean =>
+    org.members.some((one) => one.name === name && !hasOnlyPasskey(one));
+  const granted = here.filter((one) => one.org === org.name && hasTerminal(one.member)).map(({ user }) => user);
   // The vote may have passed while this command was not running, so only the log still names those users.
   const revoked = new Set<string>();
   for await (const [change] of new ReviewContext(sourcesOf(session), undefined).earlierChanges())

@@ -69,6 +69,10 @@ const policyView: View<PolicyJson> = {
 /** These come last, so that they move no column that a script reads. */
 const ownerColumn = { header: 'OWNER', cell: ({ spec }: PolicyJson): string => spec.owner ?? '' };
 const reasonColumn = { header: 'REASON', cell: ({ spec }: PolicyJson): string => spec.require.reason ?? '' };
+const passkeysColumn = {
+  header: 'PASSKEYS',
+  cell: ({ spec }: PolicyJson): string => String(spec.require.passkeys ?? ''),
+};
 
 /** For a terminal. The table for programs counts organisations, also where there is only one. */
 const viewForPeople = (orgs: readonly Organisation[]): View<PolicyJson> => ({
@@ -93,7 +97,9 @@ export async function policies(terminal: Terminal, name: string | undefined, opt
     const staff = { orgs: await organisations({ reader }), teams: await readTeams({ reader }), policies: found };
     for (const warning of [...conditionWarnings(found), ...pipelineWarnings(staff)]) warn(terminal, say`${warning}`);
     const usual = isForPerson(terminal, options) ? viewForPeople(staff.orgs) : policyView;
-    const filled = [reasonColumn, ownerColumn].filter(({ cell }) => found.some((policy) => cell(policy) !== ''));
+    const filled = [reasonColumn, ownerColumn, passkeysColumn].filter(({ cell }) =>
+      found.some((policy) => cell(policy) !== ''),
+    );
     const view = { ...usual, columns: [...usual.columns, ...filled] };
     if (name === undefined) return printList(terminal, options, view, found);
     const [only] = found;

@@ -1,5 +1,6 @@
 /** Who may sign a command, so that a message offers it only to them. */
 import { isSamePerson, type Person } from '../../../../src/governance/author.ts';
+import { hasOnlyPasskey } from '../../../../src/governance/members/passkeys.ts';
 import { idOf } from '../../../../src/governance/teams/roster.ts';
 import type { MemberRole, Organisation } from '../../../../src/types/chain.ts';
 import { command, say, type Sentence } from '../../../../src/text/sentence.ts';
@@ -13,11 +14,12 @@ export interface Viewer {
   readonly me: Person | undefined;
 }
 
-/** The members who have one of these roles, and whose keys are not frozen. */
+/** The members with a terminal who have one of these roles, and whose keys are not frozen. */
 export const signersWith = (orgs: readonly Organisation[], ...wanted: readonly MemberRole[]): readonly Person[] =>
   orgs.flatMap(({ name: org, members }) =>
     members
       .filter(({ roles, frozen }) => frozen !== true && roles.some((role) => wanted.includes(role)))
+      .filter((member) => !hasOnlyPasskey(member))
       .map(({ name }) => ({ org, member: name })),
   );
 

@@ -1,5 +1,6 @@
 import { Option, type Command } from 'commander';
 import { governFlags } from '../../configuration/govern/commands.ts';
+import type { InviteOptions } from '../../configuration/committee/invite-person.ts';
 import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
 import { collect, proposalFlags } from '../../core/terminal/flags.ts';
 
@@ -158,10 +159,20 @@ export const foundingCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'invite <request...>',
-    description: 'propose adding organisations to a running chain, and write their invitations',
-    examples: [['Propose adding the organisation that sent this request', 'invite epsilon.request.json']],
-    flags: proposalFlags,
-    run: async (terminal, files, options) => (await import('./invite.ts')).invite(terminal, files, options),
+    description:
+      'propose adding organisations to a running chain, and write their invitations; or invite a person without a terminal',
+    examples: [
+      ['Propose adding the organisation that sent this request', 'invite epsilon.request.json'],
+      ['Invite dave, who will vote with a passkey on the voting page', 'invite dave --link --team product'],
+    ],
+    flags: (command) =>
+      proposalFlags(command)
+        .option('--link', 'the argument is the name of a person: print a link with which they ask to join')
+        .option('--team <team>', 'with --link: add the person to this team; repeat for several', collect),
+    run: async (terminal, words, options: InviteOptions) =>
+      (options.link ?? options.team) === undefined
+        ? (await import('./invite.ts')).invite(terminal, words, options)
+        : (await import('../../configuration/committee/invite-person.ts')).invitePerson(terminal, words, options),
   },
   {
     usage: 'enlist <organisation...>',

@@ -33,6 +33,7 @@ const ROLES: Readonly<Record<Exclude<MemberRole, 'member'>, string>> = {
   proposer: 'may only propose',
   auditor: 'auditor',
   directory: 'may only freeze members who have left',
+  page: 'the voting page',
 };
 
 /** `more`: further rows, which come last. */

@@ -1,6 +1,7 @@
 /** Who gains or loses a vote on the configuration. */
 import { allOf, counted } from '../../../codec/english.ts';
 import { voters } from '../../../governance/electors.ts';
+import { hasOnlyPasskey } from '../../../governance/members/passkeys.ts';
 import type { Member, Organisation } from '../../../types/chain.ts';
 import type { ConfigChange } from '../../../types/config-change.ts';
 import { organisations } from '../../chain/state-documents.ts';
@@ -83,7 +84,7 @@ export function seatEffects(
   );
   const committee = put?.members ?? org.committee;
   const isSeated = committee?.includes(name) ?? true;
-  if (after?.roles.includes('member') !== true) {
+  if (after?.roles.includes('member') !== true || hasOnlyPasskey(after)) {
     if (committee === undefined || !isSeated) return {};
     const warnings = spareSeatWarnings(orgs, missingIn([name], committee));
     return { warnings, notes: [`${who} leaves the committee`] };

@@ -1,11 +1,13 @@
 import { timeOf } from '../../../client/time-text.ts';
 import { counted } from '../../../codec/english.ts';
+import { passkeyOf } from '../../../codec/passkey.ts';
 import { needsSshsig, sshKeyOf, sshKeyText } from '../../../codec/ssh-key.ts';
 import { descriptorIn, configSubject } from '../../../client/config-title.ts';
 import { keyIdOf } from '../../../crypto/index.ts';
 import { orgKey } from '../../../execution/state-keys.ts';
 import type { Person } from '../../../governance/author.ts';
 import { isLeaver } from '../../../governance/members/leavers.ts';
+import { hasOnlyPasskey, isPage } from '../../../governance/members/passkeys.ts';
 import { withKeptKey } from '../../../governance/members/kept-key.ts';
 import { frozenBy } from '../../../governance/members/recusal.ts';
 import { formerKeysKey } from '../../../modules/committee/state-keys.ts';
@@ -18,6 +20,7 @@ import { removalRemarks } from '../deployers/leavers.ts';
 import { pipelineWarnings } from '../../who-can/with-pipeline.ts';
 import type { ConfigChange } from '../../../types/config-change.ts';
 import { seatEffects } from './review-committee.ts';
+import { pageEffects, passkeyRemarks } from './review-passkeys.ts';
 import { approverEffects } from './review-team.ts';
 import { readStaff, type Staff } from '../../chain/staff.ts';
 import { staffingWarnings } from './staff.ts';
@@ -30,11 +33,14 @@ export const POWERS: Readonly<Record<MemberRole, string>> = {
   auditor: 'reads all values that the log keeps, whatever RBAC allows',
   emergency: 'changes objects without votes',
   directory: 'freezes members who have left the company, and proposes their removal; does nothing else',
+  page: 'runs the voting page: reads for members with a passkey, and passes their votes on',
 };
+
+const PASSKEY_POWERS = 'reads the values of governed changes, and votes on those that allow passkeys';
 
 /** `keys` and `members` list a key by its id. Voters can compare a FIDO or P-256 key with its `.pub` file. */
 export function memberDocument(member: Member): unknown {
-  const ssh = needsSshsig(member.key) ? sshKeyOf(member.key) : undefined;
+  const ssh = passkeyOf(member.key) ?? (needsSshsig(member.key) ? sshKeyOf(member.key) : undefined);
   return { ...member, ...(ssh && { key: sshKeyText(ssh) }), keyId: keyIdOf(member.key) };
 }
 
@@ -53,28 +59,30 @@ export async function reviewMember(
   const after = isAboutRoles ? withKeptKey(inForce, proposed) : proposed;
   const staff = context.isPending ? await readStaff(context.sources) : { orgs: [], teams: [], policies: [] };
   const orgs = orgsAfter(staff.orgs, change.type === 'member-put' && after ? { ...change, member: after } : change);
+  const own = staff.orgs.find((one) => one.name === org);
   const isAbout = after?.key !== inForce?.key || missingIn(after?.roles ?? [], inForce?.roles ?? []).length > 0;
   const warnings = [
     ...(context.isPending ? await returnWarnings(context, [change]) : []),
     ...missingIn(staffingWarnings(staff), staffingWarnings({ ...staff, orgs })),
     ...pipelineWarnings({ ...staff, orgs }, staff),
     ...(isAbout ? freezeWarnings(staff.orgs, { org, member: name }, context.proposal) : []),
-    ...(isAbout
-      ? leaverWarnings(
-          staff.orgs.find((one) => one.name === org),
-          context.proposal,
-        )
-      : []),
+    ...(isAbout ? leaverWarnings(own, context.proposal) : []),
   ];
+  const policies = context.isPending ? staff.policies : undefined;
   const compared = await compare<Member>(context, change, {
     inForce,
     after,
     isFollowed: voted !== undefined,
     candidates: () => earlierVersions(context, org, name),
     shown: memberDocument,
-    effects: (before) => ({ ...memberEffects(`${org}/${name}`, before, after, staff), warnings }),
+    effects: (before) =>
+      [
+        { warnings },
+        pageEffects(before, after, own, policies),
+        change.type === 'member-put' ? passkeyRemarks(change, before, policies) : {},
+      ].reduce(withRemarks, memberEffects(`${org}/${name}`, before, after, staff)),
   });
-  const own = staff.orgs.find((one) => one.name === org);
+  if ([inForce, after].some((one) => one !== undefined && isPage(one))) return compared;
   const review =
     own === undefined ? compared : withRemarks(compared, seatEffects(staff.orgs, own, inForce, after, all));
   const isLeaving = context.isPending && inForce !== undefined && after === undefined;
@@ -150,7 +158,8 @@ export function memberEffects(
   const [had, has] = [before?.roles ?? [], after?.roles ?? []];
   const isNewKey = before !== undefined && after !== undefined && before.key !== after.key;
   const lost = missingIn(has, had);
-  const role = (name: MemberRole): string => `the role ${name} (${POWERS[name]})`;
+  const role = (name: MemberRole): string =>
+    `the role ${name} (${after && hasOnlyPasskey(after) && name === 'member' ? PASSKEY_POWERS : POWERS[name]})`;
   return {
     weakenings: [
       ...when(

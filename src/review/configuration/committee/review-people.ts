@@ -4,6 +4,7 @@ import { counted } from '../../../codec/english.ts';
 import { keyIdOf } from '../../../crypto/index.ts';
 import { shellWord } from '../../../errors/shell-word.ts';
 import { committeeOf } from '../../../governance/electors.ts';
+import { hasOnlyPasskey, isPage } from '../../../governance/members/passkeys.ts';
 import { frozenBy } from '../../../governance/members/recusal.ts';
 import { idOf } from '../../../governance/teams/roster.ts';
 import type { Member } from '../../../types/chain.ts';
@@ -116,13 +117,15 @@ function inForce(change: PeopleChange, { orgs, teams, bindings }: People) {
   }
 }
 
-/** A change that is out of date, replaces a key, or is about somebody who froze a colleague needs the warnings of its own review. */
+/** A change that is out of date, replaces a key, adds a passkey, or is about the page or somebody who froze a colleague needs the warnings of its own review. */
 function isPlain(change: PeopleChange, before: People): boolean {
   const replaced = inForce(change, before);
   if ((replaced === undefined ? null : versionOf(replaced)) !== change.replaces) return false;
+  if (change.type === 'member-put' && isPage(change.member)) return false;
+  if (change.type === 'member-put' && replaced === undefined) return !hasOnlyPasskey(change.member);
   if (replaced === undefined || (change.type !== 'member-put' && change.type !== 'member-delete')) return true;
-  const { name, key } = replaced as Member;
-  if (change.type === 'member-put' && change.member.key !== key) return false;
+  const { name, key, roles } = replaced as Member;
+  if (isPage({ roles }) || (change.type === 'member-put' && change.member.key !== key)) return false;
   return before.orgs.every((org) => frozenBy(org, { org: change.org, member: name }).length === 0);
 }
 

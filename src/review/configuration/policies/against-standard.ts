@@ -26,9 +26,7 @@ const onlyIn = (some: readonly Selector[], others: readonly Selector[]): readonl
 
 /** Every field that has another value, the additional entries of the two lists, and under `without` what only the standard policy has. */
 function deviations(standard: PolicySpec, spec: PolicySpec): object | undefined {
-  const { reason, ...votes } = spec.require;
-  const addsReason = reason !== undefined && isDeepStrictEqual(votes, standard.require);
-  const { match, exclude, ...fields } = { ...spec, ...(addsReason && { require: { reason } }) };
+  const { match, exclude, ...fields } = { ...spec, require: addedTo(standard.require, spec.require) ?? spec.require };
   const usual = new Map(Object.entries(standard));
   const lacking = [...usual].filter(([field]) => !Object.hasOwn(spec, field));
   return mapOf([
@@ -37,6 +35,12 @@ function deviations(standard: PolicySpec, spec: PolicySpec): object | undefined 
     ...listed('exclude', onlyIn(exclude, standard.exclude).map(inOneLine)),
     ['without', mapOf([...lacking, ...listed('exclude', onlyIn(standard.exclude, exclude))])],
   ]);
+}
+
+/** The fields that `require` has beyond the standard ones. Undefined if it has none, or if it changes one of those. */
+function addedTo(standard: PolicySpec['require'], require: PolicySpec['require']): object | undefined {
+  if (!isDeepStrictEqual({ ...require, ...standard }, require)) return undefined;
+  return mapOf(Object.entries(require).filter(([field]) => !Object.hasOwn(standard, field)));
 }
 
 type Entry = readonly [field: string, value: unknown];

@@ -30,7 +30,7 @@ export function handover(
   const swapsRule = before !== undefined && isNewOwner && isUsual(before) && isUsual(after);
   const places = allOf(ownedNamespaces(after));
   return {
-    before: kept && { ...kept, ...(swapsRule && { require: withReasonOf(kept, after.require) }) },
+    before: kept && { ...kept, ...(swapsRule && { require: withExtrasOf(kept, after.require) }) },
     weakenings: swapsRule && before.mode !== 'warn' ? fewerVotes(before, after, orgs) : [],
     notes: [
       ...when(
@@ -67,9 +67,11 @@ const isUsual = ({ owner, require }: PolicySpec): boolean =>
     ? require.approvers === undefined && require.committee !== true && require.veto.length === 0
     : teamOfRule(require) === owner;
 
-export function withReasonOf({ require: { reason } }: PolicySpec, rule: PolicySpec['require']): PolicySpec['require'] {
-  const { reason: _reason, ...votes } = rule;
-  return { ...votes, ...(reason !== undefined && { reason }) };
+/** The votes of `rule`, with the policy's own required reason and passkeys. */
+export function withExtrasOf({ require }: PolicySpec, rule: PolicySpec['require']): PolicySpec['require'] {
+  const { reason, passkeys } = require;
+  const { reason: _reason, passkeys: _passkeys, ...votes } = rule;
+  return { ...votes, ...(reason !== undefined && { reason }), ...(passkeys !== undefined && { passkeys }) };
 }
 
 /** A team is no weaker than any two members. It is weaker than three of them, or than two companies. */

@@ -9,6 +9,7 @@ import { qualifiedResource } from '../../cluster/objects.ts';
 import { controllerLines, isCopied } from '../../coverage/powers.ts';
 import { anyCompanyLines, deployerLines, onlyNamesDeployers, placedDeployers } from '../../coverage/deployers.ts';
 import { INDIRECT_TEXT } from './cluster-wide.ts';
+import { passkeyWeakenings } from './passkey-notes.ts';
 
 /** One check for each field, so that a new field cannot be forgotten. */
 type Checks<T> = { readonly [Field in keyof T]-?: (old: T, next: T) => readonly string[] };
@@ -35,6 +36,7 @@ const REQUIRE: Checks<PolicySpec['require']> = {
   ],
   signedAuthor: (old, next) =>
     when(old.signedAuthor === true && next.signedAuthor !== true, 'the author no longer has to sign'),
+  passkeys: (old, next) => passkeyWeakenings(old.passkeys, next.passkeys),
   // Any other pattern may accept a reason that the old one did not.
   reason: ({ reason: old }, { reason: next }) =>
     when(

@@ -4,12 +4,13 @@ import { shortUser } from '../../../governance/accounts.ts';
 import { approversText } from '../../../governance/approvers.ts';
 import type { PolicySpec } from '../../../governance/policy.ts';
 import type { Member } from '../../../types/chain.ts';
+import { isPasskey } from '../../../types/passkey.ts';
 import { when } from '../change-review.ts';
 import { exemptUsersIn } from '../../coverage/deployers.ts';
 import { reasonText } from '../../../governance/reasons/required.ts';
 import { distinct } from '../../coverage/selectors.ts';
 import { isForMutators } from './cluster-wide.ts';
-import { teamOfRule, teamRuleText } from './required-votes.ts';
+import { passkeysClause, teamOfRule, teamRuleText } from './required-votes.ts';
 
 const NAMED_MAX = 8;
 
@@ -18,10 +19,11 @@ interface Voting {
   readonly name: string;
   readonly votesRequired: number;
   readonly committee?: readonly string[];
-  readonly members: readonly Pick<Member, 'name' | 'roles'>[];
+  readonly members: readonly (Pick<Member, 'name' | 'roles'> & Partial<Pick<Member, 'key'>>)[];
 }
 
-const voters = ({ members }: Voting): Voting['members'] => members.filter(({ roles }) => roles.includes('member'));
+const voters = ({ members }: Voting, withPasskeys = false): Voting['members'] =>
+  members.filter(({ roles, key = '' }) => roles.includes('member') && (withPasskeys || !isPasskey(key)));
 
 /** Leaves out the committee's policy for mutators, which only serves the others, unless it is the only one. */
 function withoutServing(specs: readonly PolicySpec[]): readonly PolicySpec[] {
@@ -55,7 +57,9 @@ export function neededVotes(require: PolicySpec['require'], orgs: readonly Votin
   const { approvals, approvers, committee, excludeAuthor, requiredOrgs, veto } = require;
   const electors = orgs.filter((org) => voters(org).length >= org.votesRequired);
   const sole = electors.length === 1 ? electors[0] : undefined;
-  const names = (committee && sole?.committee) ?? (sole ? voters(sole) : electors).map(({ name }) => name);
+  const names =
+    (committee && sole?.committee) ??
+    (sole ? voters(sole, require.passkeys !== undefined) : electors).map(({ name }) => name);
   const isPersonal = excludeAuthor === 'person' || (excludeAuthor === 'org' && approvers !== undefined);
   const withoutAuthor = sole ? isPersonal && names.length > 1 : excludeAuthor !== 'none';
   const count = sole ? Math.min(sole.votesRequired, names.length - Number(withoutAuthor)) : approvals;
@@ -82,7 +86,7 @@ export function ruleSentences(specs: readonly PolicySpec[], orgs: readonly Votin
   const byRule = Map.groupBy(withoutServing(specs), ({ mode, require }) =>
     mode === 'warn'
       ? 'passes without votes, and gets a warning'
-      : `needs ${votesNeeded(require, orgs)}${require.reason === undefined ? '' : `, and ${reasonText([require.reason])}`}`,
+      : `needs ${votesNeeded(require, orgs)}${require.reason === undefined ? '' : `, and ${reasonText([require.reason])}`}${passkeysClause(require)}`,
   );
   return [...byRule].map(([rule, some]) => `a change in ${placesText(some)} ${rule}`);
 }

@@ -4,6 +4,7 @@ import type { PolicySpec } from '../../../governance/policy.ts';
 import type { Organisation } from '../../../types/chain.ts';
 import { when } from '../change-review.ts';
 import { approversText } from '../../../governance/approvers.ts';
+import { passkeysText } from './passkey-notes.ts';
 import { teamRule } from '../../../governance/teams/owners.ts';
 
 /** The organisations that can vote. */
@@ -21,7 +22,8 @@ export function requiredVotes([first, ...others]: Electorate): Partial<PolicySpe
 }
 
 /** The team whose rule this is, if it asks for no other votes. */
-export function teamOfRule({ reason: _reason, ...votes }: PolicySpec['require']): string | undefined {
+export function teamOfRule(require: PolicySpec['require']): string | undefined {
+  const { reason: _reason, passkeys: _passkeys, ...votes } = require;
   const team = votes.approvers?.[0]?.teams[0];
   return team !== undefined && isDeepStrictEqual(votes, teamRule(team)) ? team : undefined;
 }
@@ -29,7 +31,14 @@ export function teamOfRule({ reason: _reason, ...votes }: PolicySpec['require'])
 export const teamRuleText = (team: string): string =>
   `two people: its author and a member of team ${team}, or two members of that team`;
 
-export function votesText(require: PolicySpec['require'], [first, ...others]: Electorate): string {
+/** It continues a sentence about the votes. */
+export const passkeysClause = ({ passkeys }: PolicySpec['require']): string =>
+  passkeys === undefined ? '' : `; ${passkeysText(passkeys)}`;
+
+export const votesText = (require: PolicySpec['require'], orgs: Electorate): string =>
+  approvalsText(require, orgs) + passkeysClause(require);
+
+function approvalsText(require: PolicySpec['require'], [first, ...others]: Electorate): string {
   const team = teamOfRule(require);
   if (team !== undefined) return teamRuleText(team);
   const { approvals, approvers, committee, excludeAuthor, requiredOrgs, veto, signedAuthor } = require;

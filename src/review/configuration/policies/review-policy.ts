@@ -24,6 +24,7 @@ import { votesText } from './required-votes.ts';
 import { nearestStandard } from './standard-spec.ts';
 import { concerns, INDIRECT_TEXT, MUTATORS_TEXT } from './cluster-wide.ts';
 import { handover } from './handover.ts';
+import { lowerCapWarnings, passkeyWarnings, passkeyWeakenings } from './passkey-notes.ts';
 import { reopened, zoneNotes } from './zone-notes.ts';
 import { withApprovers } from '../committee/review-team.ts';
 import { controllerLines, inOneLine } from '../../coverage/powers.ts';
@@ -77,7 +78,10 @@ export async function reviewPolicy(
         ...(zone?.notes ?? []),
         ...(adopts(before, after) ? baseline : []),
       ];
-      const weakenings = [...(isFirst ? anyCompanyLines(has) : []), ...(handed?.weakenings ?? [])];
+      const weakenings = [
+        ...(isFirst ? [...anyCompanyLines(has), ...passkeyWeakenings(undefined, after?.require.passkeys)] : []),
+        ...(handed?.weakenings ?? []),
+      ];
       if (before === undefined)
         return after?.mode === 'warn'
           ? { weakenings, notes: ['this policy only warns, and refuses nothing'] }
@@ -103,8 +107,10 @@ export async function reviewPolicy(
     after && inForce && context.isPending
       ? await keptHelmSecrets(context.sources, after, lostPlaces(placedDeployers(inForce), placedDeployers(after)))
       : [];
+  const ofPasskeys =
+    after && committee ? [...passkeyWarnings(after.require, committee), ...lowerCapWarnings(after, policies)] : [];
   const whole = {
-    ...withRemarks(staffed, { warnings: unguarded, notes: [...kept, ...notes] }),
+    ...withRemarks(staffed, { warnings: [...unguarded, ...ofPasskeys], notes: [...kept, ...notes] }),
     ...(brief && { briefDiff: brief.diff }),
   };
   return withStandIns(context, whole, exempted, after?.clusters ?? []);

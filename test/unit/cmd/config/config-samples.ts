@@ -137,6 +137,7 @@ const spec: Required<Omit<PolicySpec, 'owner'>> & {
     excludeAuthor: 'none',
     signedAuthor: true,
     reason: 'SHOP-[0-9]+',
+    passkeys: 1,
   },
   indirectChanges: true,
   binding: 'result',

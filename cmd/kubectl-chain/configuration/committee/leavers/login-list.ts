@@ -1,6 +1,7 @@
 /** Reads the list of logins that a directory prints, and finds the members in it. */
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import { mayBeListed } from '../../../../../src/governance/members/leavers.ts';
+import { hasOnlyPasskey } from '../../../../../src/governance/members/passkeys.ts';
 import type { Member, UserBinding } from '../../../../../src/types/chain.ts';
 
 /** Error messages have spaces, and JSON, HTML and CSV have these signs. U+FFFD stands for bytes in another encoding. */
@@ -8,6 +9,7 @@ const LOGIN = /^[^\s\p{Cc}\uFFFD{}[\]<>",;]+$/u;
 /** The end of a prefix, as in `oidc:joy`, `https://issuer#joy`, an ARN or `DOMAIN\joy`. */
 const PREFIX_END = /[:#/\\|]/g;
 const EXCERPT_MAX = 60;
+const LOGIN_COMMAND = 'kubectl chain propose binding --kube-user LOGIN --member NAME';
 
 const folded = (name: string): string => name.normalize('NFC').toLowerCase();
 const isAddress = (login: string): boolean => login.includes('@');
@@ -52,6 +54,9 @@ export function presenceOf(member: Member, mappings: readonly UserBinding[], log
   const own = mappings.filter((one) => one.member === member.name).flatMap(({ user }) => loginsOf(user));
   const login = own.find((one) => logins.has(one));
   if (login !== undefined) return { kind: 'listed', login };
+  // A login that is guessed from the name could freeze somebody who has not left.
+  if (own.length === 0 && hasOnlyPasskey(member))
+    return { kind: 'unchecked', reason: `no terminal and no login; to name theirs, run ${LOGIN_COMMAND}` };
   if (own.length === 0) return { kind: 'unchecked', reason: 'no personal Kubernetes user is mapped to them' };
   const hasAddresses = [...logins].filter(isAddress).length > logins.size / 2;
   if (own.some((one) => isAddress(one) === hasAddresses)) return { kind: 'missing' };

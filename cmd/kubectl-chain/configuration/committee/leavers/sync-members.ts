@@ -9,6 +9,7 @@ import {
   REPORT_INTERVAL_MS,
   withLeaver,
 } from '../../../../../src/governance/members/leavers.ts';
+import { isPage } from '../../../../../src/governance/members/passkeys.ts';
 import { configProposal } from '../../../../../src/modules/proposals/config-proposal.ts';
 import { organisations } from '../../../../../src/review/chain/state-documents.ts';
 import { versionOf } from '../../../../../src/review/configuration/comparison.ts';
@@ -87,7 +88,7 @@ async function compare(
     warn(session.terminal, say`--skip ${named(name)}: there is no such member`);
   const mappings = (await userMappings(session)).filter((one) => one.org === org.name);
   return org.members
-    .filter((member) => !isDirectory(member))
+    .filter((member) => !isDirectory(member) && !isPage(member))
     .map((member) =>
       skipped.includes(member.name)
         ? { member, kind: 'unchecked', reason: '--skip' }

@@ -1,0 +1,98 @@
+/** The two kinds of member that come with passkeys: the voting page, and a person without a terminal. */
+import { allOf } from '../../../codec/english.ts';
+import { hasOnlyPasskey, isPage } from '../../../governance/members/passkeys.ts';
+import type { Member, Organisation } from '../../../types/chain.ts';
+import type { Staff } from '../../chain/staff.ts';
+import { when, type ChangeOf, type PartialReview } from '../change-review.ts';
+import { teamEffects } from './review-team.ts';
+
+const hostOf = (page: Member | undefined): string | undefined => URL.parse(page?.url ?? '')?.hostname;
+
+/** `org` and `policies` are today's, and undefined once the proposal has ended. */
+export function pageEffects(
+  before: Member | undefined,
+  after: Member | undefined,
+  org: Organisation | undefined,
+  policies: Staff['policies'] | undefined,
+): PartialReview {
+  const isGone = after === undefined || !isPage(after);
+  const hasNewOwner = !isGone && (before?.key !== after.key || before.url !== after.url);
+  const endsPasskeys = before !== undefined && isPage(before) && hostOf(before) !== hostOf(after);
+  return {
+    weakenings: hasNewOwner
+      ? [
+          `whoever has the page's key, or controls ${hostOf(after)} or its DNS, can read all that members with a passkey may read`,
+          'they can turn a touch of a passkey, even at a login, into an approval or a rejection of another proposal, as far as its policy allows passkeys',
+          'they can put a passkey of their own in place of one that is added while they control the page',
+        ]
+      : [],
+    warnings: endsPasskeys && org !== undefined ? lostPasskeys(org, isGone) : [],
+    notes: hasNewOwner
+      ? [
+          'passkeys never vote on members, policies, exemptions or emergencies',
+          ...(policies === undefined ? [] : [allowingText(policies)]),
+          `to stop all passkeys at once, an operator runs: kubectl chain keys freeze ${after.name}`,
+        ]
+      : [],
+  };
+}
+
+function lostPasskeys(org: Organisation, isGone: boolean): readonly string[] {
+  const enrolled = (org.passkeys ?? []).map(({ member }) => member);
+  const invited = org.members.filter(hasOnlyPasskey).map(({ name }) => name);
+  if (isGone)
+    return [
+      ...when(enrolled.length > 0, `${allOf(enrolled)} can then vote only in a terminal`),
+      ...when(invited.length > 0, `${allOf(invited)} cannot vote at all without the page`),
+    ];
+  return [
+    ...when(
+      enrolled.length > 0,
+      `a passkey works for only one host name, so ${allOf(enrolled)} must enrol again: kubectl chain keys passkey`,
+    ),
+    ...when(
+      invited.length > 0,
+      `${allOf(invited)} cannot vote at the new host name without a new invitation and a vote: kubectl chain invite NAME --link`,
+    ),
+  ];
+}
+
+function allowingText(policies: Staff['policies']): string {
+  const allowing = policies.flatMap(({ name, spec: { require } }) =>
+    require.passkeys === undefined ? [] : `${name} (at most ${require.passkeys})`,
+  );
+  return allowing.length === 0
+    ? 'no policy allows passkeys yet; to allow one approval: kubectl chain propose govern NAMESPACE --passkeys 1'
+    : `these policies allow approvals from passkeys: ${allowing.join(', ')}`;
+}
+
+/** The chain has verified the link's signature before it opened the proposal. The passkey's code must never appear here. */
+export function passkeyRemarks(
+  { org, member, invitation }: ChangeOf<'member-put'>,
+  before: Member | undefined,
+  policies: Staff['policies'] | undefined,
+): PartialReview {
+  if (!hasOnlyPasskey(member) || before?.key === member.key) return {};
+  const who = `${org}/${member.name}`;
+  const limits = [
+    `${who} has no terminal, and so cannot propose, engage the brake, join the committee or vote on the configuration`,
+    ...(policies === undefined ? [] : [allowingText(policies)]),
+  ];
+  if (invitation === undefined)
+    return {
+      warnings: [`this passkey does not come from an invitation, so nothing shows that ${who} has it`],
+      notes: limits,
+    };
+  const seats = invitation.link.teams.map((name) =>
+    teamEffects({ type: 'team-put', name, members: [who], replaces: null }, undefined, policies ?? []),
+  );
+  return {
+    weakenings: seats.flatMap(({ weakenings }) => weakenings),
+    notes: [
+      ...seats.flatMap(({ notes }) => notes),
+      `${org}/${invitation.link.by} signed this invitation, and the chain has verified that signature`,
+      `anybody who got the link could have used it, so ask ${who} for the code on their screen before you approve`,
+      ...limits,
+    ],
+  };
+}
