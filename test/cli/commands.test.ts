@@ -191,7 +191,7 @@ describe('keys', () => {
   step('dave', 'kubectl chain keys list', /dave.*laptop/s);
   step('alice', 'kubectl chain propose member -f dave/.kube/chain/keys/dave.descriptor.json', PROPOSED, CONFIRMS);
   votesPass();
-  step('dave', 'kubectl chain join production.invitation.json', /2 of alice, bob, carol, dave.*You are acme\/dave.*joined/s, CONFIRMS);
+  step('dave', 'kubectl chain join production.invitation.json', /2 of alice, bob, carol, dave.*You are dave \(member\).*joined/s, CONFIRMS);
   step('dave', 'kubectl chain keys rotate', /key\/dave rotated/, { replies: { 'dave.pem: ': PASSPHRASE, ...CONFIRMS.replies, ...NEW_PASSPHRASE } });
   step('carol', 'kubectl chain keys freeze dave', /key\/dave frozen/, CONFIRMS);
   step('dave', 'kubectl chain trust remove production', /chain\/production removed/);
