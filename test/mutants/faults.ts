@@ -5,6 +5,7 @@ import { consensusFaults } from './faults/consensus.ts';
 import { logFaults } from './faults/log.ts';
 import { namespaceFaults } from './faults/namespaces.ts';
 import { receiptFaults } from './faults/receipts.ts';
+import { teamFaults } from './faults/teams.ts';
 import { zoneFaults } from './faults/zones.ts';
 
 /** `--only N` counts in this list, from 1. */
@@ -16,4 +17,5 @@ export const faults: readonly Fault[] = [
   ...approvalFaults,
   ...namespaceFaults,
   ...addOnFaults,
+  ...teamFaults,
 ];

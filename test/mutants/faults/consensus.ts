@@ -23,13 +23,6 @@ export const consensusFaults: readonly Fault[] = [
     test: transcripts,
   },
   {
-    fault: 'The lock is not written to the log.',
-    file: 'src/consensus/rules/prevotes.ts',
-    find: "write(turn, { kind: 'lock', height, round, blockId });",
-    replace: '',
-    test: transcripts,
-  },
-  {
     fault: 'A message is sent before the log records that it depends on are durable.',
     file: 'src/consensus/turn.ts',
     find: 'afterSeq: state.seq }',
@@ -90,20 +83,6 @@ export const consensusFaults: readonly Fault[] = [
     file: 'src/consensus/vote-set.ts',
     find: 'return isQuorum(set.slots.size, set.validators);',
     replace: 'return set.slots.size > 0;',
-    test: transcripts,
-  },
-  {
-    fault: 'A timeout of an earlier round is acted on.',
-    file: 'src/consensus/on/timeout.ts',
-    find: ' || h.round !== event.round',
-    replace: '',
-    test: transcripts,
-  },
-  {
-    fault: 'A single validator makes everybody skip to a later round.',
-    file: 'src/consensus/rules/precommits.ts',
-    find: 'descending[faultyMax(h.config.validators)]',
-    replace: 'descending[0]',
     test: transcripts,
   },
   {

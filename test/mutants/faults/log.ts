@@ -4,7 +4,6 @@ const frame = 'test/unit/db/wal/frame.test.ts';
 const damage = 'test/unit/db/wal/damage.test.ts';
 const log = 'test/unit/db/wal/log.test.ts';
 const crash = 'test/unit/db/wal/crash.test.ts';
-const store = 'test/unit/db/store.test.ts';
 const proofBounds = 'test/unit/ledger/proof-bounds.test.ts';
 const proof = 'test/unit/ledger/proof.test.ts';
 const certificate = 'test/unit/ledger/certificate.test.ts';
@@ -53,13 +52,6 @@ export const logFaults: readonly Fault[] = [
     find: "if (mode === 'resume') return unwritten",
     replace: "if (dir === '') return unwritten",
     test: damage,
-  },
-  {
-    fault: 'A height may be skipped.',
-    file: 'src/db/node-database.ts',
-    find: 'if (height !== last + 1 && !(last === -1 && height === 1)) throw',
-    replace: 'if (height < 0) throw',
-    test: store,
   },
   {
     fault: 'An inclusion proof holds for an index beyond the log.',

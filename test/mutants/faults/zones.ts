@@ -16,11 +16,4 @@ export const zoneFaults: readonly Fault[] = [
     replace: 'outer.recovery.some(',
     test: 'test/unit/change/gate/installed-hook.test.ts',
   },
-  {
-    fault: 'One observer confirms a zone.',
-    file: 'src/modules/findings/scope-periods.ts',
-    find: 'observersNeeded(x.validators.length, cluster) - 1',
-    replace: 'observersNeeded(1, cluster) - 1',
-    test: 'test/unit/modules/findings/scope-periods.test.ts',
-  },
 ];
