@@ -45,6 +45,7 @@ const usedBuiltinsOnly: Plugin = {
 /** Files that the node starts as threads and processes. Each is beside the file that starts it and has the same extension, as source and when compiled. */
 const WORKERS = {
   'review-worker': 'webhook/review/review-worker.ts',
+  'page-worker': 'src/page/page-worker.ts',
   'verify-worker': 'src/crypto/verify-worker.ts',
   'read-through': 'src/db/lmdb/read-through.ts',
 };

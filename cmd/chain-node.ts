@@ -175,6 +175,15 @@ program
   });
 
 program
+  .command('page')
+  .description('run the voting page, on which members review proposals and vote with a passkey')
+  .requiredOption('--config <file>', 'PageConfig file')
+  .action(async (options: { config: string }) => {
+    const { runPage } = await import('../src/page/run.ts');
+    await runPage(options.config);
+  });
+
+program
   .command('sentry')
   .description('run a sentry: a CometBFT node without chain keys that shields a validator')
   .requiredOption('--config <file>', 'SentryConfig file')

@@ -3,14 +3,7 @@ import { listenSchema } from '../config/config.ts';
 import { readServiceConfig, type FileSchema } from '../config/service-config.ts';
 import { millisecondsSchema } from '../files/duration.ts';
 import { name, orgId } from '../schema/scalars.ts';
-
-const httpsUrl = z
-  .string()
-  .refine(
-    (text) => URL.canParse(text) && text.replace(/\/$/, '') === new URL(text).origin && text.startsWith('https:'),
-    'must be https://HOST or https://HOST:PORT, in lower case',
-  )
-  .transform((text) => new URL(text).origin);
+import { httpsUrl, nodesFields } from '../service/node-access.ts';
 
 const fieldsOf = (file: FileSchema) => ({
   /** Where applications reach the broker. */
@@ -33,18 +26,7 @@ const fieldsOf = (file: FileSchema) => ({
     /** How long a request waits for the block of its grant. Platforms wait a minute. */
     waitMs: millisecondsSchema(z.number().int().min(0).max(55_000)).default(5_000),
   }),
-  nodes: z
-    .strictObject({
-      /** Default: those of the genesis. */
-      endpoints: z.array(httpsUrl).min(1).optional(),
-      /** PEM, or the descriptors of the nodes. Default: the authorities of the system. */
-      caFile: file.optional(),
-      /** For this long a node can hide the newest records. The clocks of broker and nodes must differ by less. */
-      maxAgeMs: millisecondsSchema(z.number().int().min(3_000).max(600_000)).default(10_000),
-      /** How long a request of an application waits for the chain. */
-      waitMs: millisecondsSchema(z.number().int().min(1_000).max(55_000)).default(10_000),
-    })
-    .prefault({}),
+  nodes: z.strictObject(nodesFields(file)).prefault({}),
   metrics: z.strictObject({ listen: listenSchema }).optional(),
 });
 

@@ -6,7 +6,7 @@ import { memoryLastSeen } from '../client/last-seen.ts';
 import { ChainReader } from '../client/reader.ts';
 import { httpsTransport, type Credential } from '../client/transport.ts';
 import { ChainError } from '../errors/chain-error.ts';
-import type { LoadedGenesis } from '../ledger/index.ts';
+import type { NodeAccess } from '../service/node-access.ts';
 
 /** After this time without an answer, the next node is asked too. */
 const HEDGE_MS = 1_000;
@@ -28,10 +28,7 @@ export interface Node {
   submit(envelope: Uint8Array): Promise<void>;
 }
 
-export interface NodesOptions {
-  readonly genesis: LoadedGenesis;
-  readonly endpoints: readonly string[];
-  readonly caBundle: string;
+export interface NodesOptions extends NodeAccess {
   /** ORG/NAME, for messages. */
   readonly member: string;
   readonly credential: Credential;

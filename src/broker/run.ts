@@ -1,19 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import Fastify from 'fastify';
 import { pino, type Logger } from 'pino';
-import { caBundleIn, openNodeDescriptor } from '../client/descriptor.ts';
-import { genesisIn, invitationIn } from '../client/invitation.ts';
 import { credentialOf } from '../client/read-pass.ts';
-import { utf8Encode } from '../codec/index.ts';
-import { readSecret, readText } from '../config/files.ts';
+import { readSecret } from '../config/files.ts';
 import { readSigningKey } from '../config/identity.ts';
 import { bindAddress, listening } from '../config/listen.ts';
-import { nativeBackend } from '../crypto/index.ts';
 import { ChainError, isChainError } from '../errors/chain-error.ts';
-import { openText } from '../files/text.ts';
-import { loadGenesis, type LoadedGenesis } from '../ledger/index.ts';
 import { ProcessLock } from '../db/lmdb/process-lock.ts';
 import type { Signer } from '../ports/crypto.ts';
+import { readNodeAccess, type NodeAccess } from '../service/node-access.ts';
 import { readBrokerConfig, type BrokerConfig } from './config.ts';
 import { makeFolder } from './data-folder.ts';
 import { Grants } from './grants.ts';
@@ -44,10 +39,8 @@ export async function runBroker(configFile: string): Promise<void> {
   const config = readBrokerConfig(configFile);
   const { dataDir, member, url } = config;
   const log = pino({ level: config.log.level, base: { org: member.org } });
-  const { genesisFile } = config;
-  const genesis = openText(genesisFile, genesisIn(readText('genesis', genesisFile)), (bytes) =>
-    loadGenesis(bytes, nativeBackend),
-  );
+  const access = readNodeAccess(config);
+  const { genesis } = access;
   const passphrase = member.passphraseFile === undefined ? null : readSecret('passphrase file', member.passphraseFile);
   const signer = readSigningKey('member', member.key, passphrase);
   platformPassword(config);
@@ -70,7 +63,7 @@ export async function runBroker(configFile: string): Promise<void> {
   process.once('exit', () => lock.release());
   const grants = new Grants(dataDir, genesis.hash);
   const metrics = brokerMetrics(grants);
-  const nodes = nodesOf(config, genesis, signer, metrics, log);
+  const nodes = nodesOf(config, access, signer, metrics, log);
   const notary = new Notary(nodes, { chain: genesis.hash, org: member.org, name: member.name, signer });
   const certificate = await serverCertificate(config, log);
   let obstacle = '';
@@ -138,24 +131,17 @@ async function recordForever(
 }
 
 function nodesOf(
-  { nodes, genesisFile, member }: BrokerConfig,
-  genesis: LoadedGenesis,
+  { nodes: { maxAgeMs, waitMs }, member }: BrokerConfig,
+  access: NodeAccess,
   signer: Signer,
   metrics: BrokerMetrics,
   log: Logger,
 ): Nodes {
-  const invitation = invitationIn(readText('genesis', genesisFile));
-  const { caFile = invitation && genesisFile, maxAgeMs, waitMs } = nodes;
-  const validators =
-    invitation?.descriptors.map((line) => openNodeDescriptor(genesisFile, utf8Encode(line)).validator) ??
-    genesis.genesis.validators;
   const warnedMs = new Map<string, number>();
   return new Nodes({
-    genesis,
-    endpoints: nodes.endpoints ?? validators.map(({ apiUrl }) => apiUrl),
-    caBundle: caFile === undefined ? '' : caBundleIn(caFile, readText('CA of the nodes', caFile), 'apiCa'),
+    ...access,
     member: `${member.org}/${member.name}`,
-    credential: credentialOf(genesis.hash, signer),
+    credential: credentialOf(access.genesis.hash, signer),
     maxAgeMs,
     waitMs,
     onFailure: (endpoint, error) => {

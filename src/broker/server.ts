@@ -3,11 +3,11 @@ import type { Server } from 'node:net';
 import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import type { Logger } from 'pino';
 import { ChainError, isChainError } from '../errors/chain-error.ts';
+import type { ServerCertificate } from '../service/certificate.ts';
 import { applicationRoutes, type ApplicationOptions } from './application-routes.ts';
 import type { BrokerMetrics } from './metrics.ts';
 import { platformRoutes, type PlatformOptions } from './platform-routes.ts';
 import { badRequest } from './requests.ts';
-import type { ServerCertificate } from './tls.ts';
 
 const CONNECTIONS_MAX = 1_024;
 /** So that one pod cannot keep a revocation out. */

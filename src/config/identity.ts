@@ -136,9 +136,9 @@ export function readSigningKey(purpose: string, file: string, passphrase: string
   return readKey(purpose, file, (pem) => decodePrivateKeyPem(pem, passphrase));
 }
 
-/** A key without a passphrase, for another process to sign with. */
-export function readSeed(purpose: string, file: string): Uint8Array {
-  return readKey(purpose, file, (pem) => decodeSeedPem(pem, null));
+/** A key for another process or thread to sign with. */
+export function readSeed(purpose: string, file: string, passphrase: string | null = null): Uint8Array {
+  return readKey(purpose, file, (pem) => decodeSeedPem(pem, passphrase));
 }
 
 /** Three keys share one passphrase, so the error must name the file. */

@@ -15,6 +15,7 @@ import { clusterErrors } from './registry/cluster.ts';
 import { nodeErrors } from './registry/node.ts';
 import { backupErrors } from './registry/backup.ts';
 import { brokerErrors } from './registry/broker.ts';
+import { pageErrors } from './registry/page.ts';
 import { cliErrors } from './registry/cli.ts';
 import { transferErrors } from './registry/transfer.ts';
 import type { ErrorEntry } from './define.ts';
@@ -66,6 +67,7 @@ export const registry = {
   ...nodeErrors,
   ...backupErrors,
   ...brokerErrors,
+  ...pageErrors,
   ...transferErrors,
   ...cliErrors,
 } as const;

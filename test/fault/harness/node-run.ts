@@ -51,7 +51,7 @@ export async function runChainNode(
 
 /** Differences from a normal node. */
 export interface Unusual {
-  readonly command?: 'start' | 'broker' | 'sentry';
+  readonly command?: 'start' | 'broker' | 'page' | 'sentry';
   readonly faults?: readonly FaultName[];
   readonly disk?: SmallDisk | undefined;
   readonly hasOwnSession?: boolean;
@@ -59,7 +59,7 @@ export interface Unusual {
   readonly needsKeys?: boolean;
 }
 
-/** One process of `chain-node start`, `broker` or `sentry`. It is killed when the test's process ends, for any reason. */
+/** One process of `chain-node start`, `broker`, `page` or `sentry`. It is killed when the test's process ends, for any reason. */
 export class NodeRun {
   readonly #child: ChildProcess;
   readonly #logFile: string;

@@ -22,6 +22,7 @@ import { readNodeConfig } from '../../../src/config/config.ts';
 import { descriptorLine, readSecret, readText } from '../../../src/config/files.ts';
 import { decrypterFor, encrypterFor } from '../../../src/files/backup-encryption.ts';
 import { makeGenesis, readGenesis } from '../../../src/operate/genesis-command.ts';
+import { readPageConfig } from '../../../src/page/config.ts';
 import { readSentryConfig } from '../../../src/sentry/config.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import { FakeNode, FakeTransport } from '../client/fake-node.ts';
@@ -190,6 +191,16 @@ const kinds: Readonly<Record<string, Kind>> = {
       platform: { passwordFile: 'password' },
     }),
     read: readBrokerConfig,
+    isDocument: true,
+  },
+  PageConfig: {
+    flags: ['--config'],
+    sample: document('PageConfig', {
+      listen: '127.0.0.1:1',
+      genesisFile: 'généalogie.json',
+      member: { org: 'alpha', key: 'k.pem' },
+    }),
+    read: readPageConfig,
     isDocument: true,
   },
   genesis: {

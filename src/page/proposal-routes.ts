@@ -1,0 +1,72 @@
+import type { FastifyInstance } from 'fastify';
+import { configNaming, configSentence } from '../client/config-title.ts';
+import type { ChainReader } from '../client/reader.ts';
+import { nameAmong } from '../client/sentences/naming.ts';
+import { passkeyRefusal } from '../governance/members/passkeys.ts';
+import { describeProposal } from '../review/proposal/proposal-json.ts';
+import { awaitsVoteOf, loadProposal, loadProposals, proposalIds } from '../review/proposal/proposal.ts';
+import { say } from '../text/sentence.ts';
+import type { Parts } from './parts.ts';
+import { proposalIn } from './requests.ts';
+import type { Visitor } from './sessions.ts';
+import type { Waiting } from './views/screen.ts';
+import { versionOf, voteOf } from './voting.ts';
+
+/** What a member reads. Each route checks the login first, so that its answer reveals nothing to others. */
+export function proposalRoutes(app: FastifyInstance, { chain, sessions, reviews, show }: Parts): void {
+  const { reader } = chain;
+
+  app.get('/', { config: { isScreen: true } }, async (request, reply) => {
+    const visitor = await sessions.visitor(request, reply);
+    const waiting = await waitingFor(reader, visitor);
+    return show(reply, { kind: 'waiting', waiting, version: versionOf(waiting) });
+  });
+
+  app.get('/version', async (request, reply) => ({
+    version: versionOf(await waitingFor(reader, await sessions.visitor(request, reply))),
+  }));
+
+  app.get('/proposals/:id', { config: { isScreen: true } }, async (request, reply) => {
+    const visitor = await sessions.visitor(request, reply);
+    const { member, page } = visitor;
+    const id = proposalIn(request.params);
+    const query = request.query as Readonly<Record<string, unknown>>;
+    const loaded = await loadProposal(reader, id, false);
+    const choice = voteOf(loaded.proposal, { org: page.org.name, member })?.choice;
+    if ('voted' in query && (choice === 'approve' || choice === 'reject')) {
+      const { state, progress, release } = describeProposal(loaded);
+      const waiting = await waitingFor(reader, visitor);
+      const nextInRelease = waiting.find((one) => release.includes(one.id))?.id;
+      return show(reply, { kind: 'result', id, choice, state, progress, waiting, nextInRelease });
+    }
+    const { name, url } = page;
+    const job = { id, isFull: 'full' in query, member, page: { name, url }, seen: chain.lastSeen.get() };
+    return show(reply, await reviews.html(job));
+  });
+
+  app.get('/proposals/:id/version', async (request, reply) => {
+    await sessions.visitor(request, reply);
+    return { version: versionOf((await loadProposal(reader, proposalIn(request.params), false)).proposal) };
+  });
+}
+
+/** Oldest first. It reads no contents. */
+async function waitingFor(reader: ChainReader, { member, page }: Visitor): Promise<readonly Waiting[]> {
+  const person = { org: page.org.name, member };
+  const live = await loadProposals(reader, (await proposalIds(reader)).live, false);
+  return live
+    .filter(({ proposal }) => awaitsVoteOf(proposal, person))
+    .map((loaded) => {
+      const { id, title, config, changeCount, electors, author, reason, progress } = describeProposal(loaded);
+      const first = config[0] === undefined ? title : configSentence(config[0], configNaming(electors, config));
+      const more = Math.max(changeCount, config.length) - 1;
+      return {
+        id,
+        title: more > 0 ? say`${first} and ${more} more` : first,
+        author: nameAmong(electors, author),
+        reason,
+        progress,
+        needsTerminal: passkeyRefusal(loaded.proposal, person, 'approve') !== undefined,
+      };
+    });
+}
