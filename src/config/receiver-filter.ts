@@ -15,6 +15,7 @@ const CLUSTER_EVENTS = {
   breakglass: ['open', 'used', 'undecided', 'overdue', 'closed'],
   stepin: ['open', 'closed'],
   key: ['frozen', 'replaced'],
+  passkey: ['signed', 'added', 'replaced', 'ended'],
   controller: ['refused', 'resolved'],
 };
 

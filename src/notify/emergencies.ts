@@ -1,4 +1,6 @@
 import { isLeaver } from '../governance/members/leavers.ts';
+import { isPage } from '../governance/members/passkeys.ts';
+import { isPasskey } from '../types/passkey.ts';
 import { say, words, type Sentence, type Text } from '../text/sentence.ts';
 import {
   brakedText,
@@ -10,6 +12,7 @@ import {
 import { inNamespaces } from '../client/sentences/scope.ts';
 import { personText, quoted, type Naming } from '../client/sentences/naming.ts';
 import { timeOf } from '../client/time-text.ts';
+import { keyIdOf } from '../crypto/index.ts';
 import { KEY, orgKey } from '../execution/state-keys.ts';
 import { BRAKES_KEY, breakGlassKey, PLANNED_BRAKES_KEY } from '../modules/emergency/state-keys.ts';
 import { openIn, teamField } from '../modules/emergency/holders.ts';
@@ -19,6 +22,7 @@ import type { OrgId } from '../types/brand.ts';
 import { accessNotices } from './access.ts';
 import { namespacesOfScopes } from './concerned.ts';
 import { namingIn, notice, type Notice, type NoticeReader } from './notice.ts';
+import { passkeyNotices } from './passkeys.ts';
 import { stepInNotices } from './teams.ts';
 
 type NamespacesOf = (key: string) => readonly string[];
@@ -31,7 +35,7 @@ const ENDS: { readonly [kind: string]: readonly [eventType: string, text: string
 };
 
 /**
- * What organisations do without votes now, what of it the committee has not accepted, and frozen keys. `own` is the organisation that is told. Each act
+ * What organisations do without votes now, what of it the committee has not accepted, frozen keys and passkeys. `own` is the organisation that is told. Each act
  * has its own key, so the next one of the same organisation is told too. `namespacesOf` gives those that are remembered for a key, because the state forgets the scope of a closed break-glass.
  */
 export function emergenciesOf(
@@ -50,6 +54,7 @@ export function emergenciesOf(
     ...orgs.flatMap((org) => [...breakGlassNotices(reader, org, own, n, namespacesOf), ...keyNotices(reader, org, n)]),
     ...accessNotices(reader, n),
     ...stepInNotices(reader),
+    ...passkeyNotices(reader, own),
   ]);
 }
 
@@ -128,13 +133,17 @@ function keyNotices(reader: NoticeReader, org: OrgId, n: Naming): readonly [stri
   const { members = [], leavers = [] } = stateDocument(reader, orgKey(org)) ?? {};
   return members
     .filter(({ frozen }) => frozen === true)
-    .map(({ name: member, key }) => {
+    .map((frozen) => {
+      const { name: member, key } = frozen;
       const who = personText({ org, member }, n);
       const hasLeft = isLeaver({ leavers }, member);
+      const effect = isPage(frozen) ? 'no passkey can vote on that page' : 'its signatures no longer count';
       const text = hasLeft
         ? say`the directory no longer lists ${who}, so the key is frozen until the committee removes or thaws it`
-        : say`the key of ${who} is frozen, so its signatures no longer count`;
+        : say`the key of ${who} is frozen, so ${effect}`;
       const endText = say`the frozen key of ${who} was ${hasLeft ? 'removed or thawed' : 'replaced or removed'}`;
-      return [`key/${org}/${key.slice(0, 16)}`, { ...notice('frozen', text, 'members', { org, member }), endText }];
+      // All passkeys begin with the name of their type.
+      const id = (isPasskey(key) ? keyIdOf(key) : key).slice(0, 16);
+      return [`key/${org}/${id}`, { ...notice('frozen', text, 'members', { org, member }), endText }];
     });
 }

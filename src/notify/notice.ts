@@ -25,6 +25,8 @@ export interface Notice {
   readonly affects?: () => readonly string[];
   /** It also concerns the namespaces and teams that are remembered for these keys. */
   readonly follows?: readonly string[];
+  /** The keys of further events that come from it. Each is told once. */
+  readonly leadsTo?: readonly string[];
   /** The text for the time when it has left the state, which then cannot say what has ended. */
   readonly endText?: Sentence;
 }

@@ -15,6 +15,7 @@ import { stateDocument } from '../replica/state-document.ts';
 import type { OrgId, StateKey } from '../types/brand.ts';
 import { namespacesOfFinding } from './concerned.ts';
 import { namingIn, type LocalDetails, type Message, type Notice, type NoticeReader } from './notice.ts';
+import { aboutBallot } from './passkeys.ts';
 import { audienceOf, proposalNotice, proposalText } from './proposal-notices.ts';
 import { changesText } from './summary.ts';
 
@@ -49,7 +50,7 @@ export function noticeOf(
   nowMs: number,
   detailsOf?: LocalDetails,
 ): Notice | undefined {
-  const [kind, number] = key.split('/');
+  const [kind, number, ofProposal] = key.split('/');
   if (kind === 'proposal') {
     const proposal = reader.proposal(Number(number));
     return proposal && proposalNotice(reader, proposal, org, nowMs, detailsOf);
@@ -59,6 +60,13 @@ export function noticeOf(
     const details = detailsOf?.(proposal);
     return changesText(proposal, details ? decodeDetails(details).changes : [], n, reader);
   };
+  if (kind === 'passkey') {
+    const proposal = reader.proposal(Number(ofProposal));
+    if (proposal === undefined) return undefined;
+    const subject = (): Sentence => say`${proposalText(proposal, n)}, which would ${changesOf(proposal)}`;
+    const message = aboutBallot(reader, key, proposal, org, subject);
+    return message && { eventType: 'signed', isLast: true, message, ...audienceOf(reader, proposal, detailsOf) };
+  }
   if (kind === 'comment') {
     const comment = stateDocument(reader, key as StateKey<CommentExcerpt>);
     if (comment === undefined) return undefined;

@@ -6,6 +6,7 @@ import { isConcerned, isLimited, isWanted } from './filter.ts';
 import type { LocalDetails, Notice, NoticeReader } from './notice.ts';
 import { listsOf, noticeOf } from './notices.ts';
 import { noticeOfRollback } from './other-company.ts';
+import { endOfPasskey, passkeyNotices } from './passkeys.ts';
 import { payloadOf, withVotedNames, type Event } from './payload.ts';
 import { postTo, reasonOf } from './post.ts';
 import { QuorumNotices, type Quorum } from './quorum.ts';
@@ -138,12 +139,13 @@ export class Notifier {
         emergencies.get(key) ??
         endOfEmergency(key, this.#remembered.get(key)?.endText) ??
         endOfStepIn(reader, key) ??
+        endOfPasskey(reader, key, org) ??
         noticeOfRollback(reader, key, nowMs(), detailsOf) ??
         noticeOf(reader, key, org, nowMs(), detailsOf);
       // Once a vote has passed, the state no longer shows whose policy it has ended.
       if (notice !== undefined && (key.startsWith('finding/') || notice.affects?.().length))
         this.#remember(key, notice);
-      const delivered = this.#delivered.get(key) ?? [];
+      const delivered = this.#branch(key, notice?.leadsTo ?? []);
       if (notice?.eventType !== undefined && !delivered.includes(notice.eventType)) {
         const { eventType, message } = notice;
         const accepted = (): void => {
@@ -196,13 +198,24 @@ export class Notifier {
     return now;
   }
 
+  /** Begins the further events of an entry, and notes them in that entry, which outlasts them. Returns what the entry has then. */
+  #branch(key: string, leadsTo: readonly string[]): readonly string[] {
+    const delivered = this.#delivered.get(key) ?? [];
+    const begun = leadsTo.filter((one) => !delivered.includes(one));
+    if (begun.length === 0) return delivered;
+    this.#delivered.set(key, [...delivered, ...begun]);
+    this.#begin(begun);
+    return [...delivered, ...begun];
+  }
+
   #teamsOf(affected: readonly string[] = []) {
     return (namespaces: readonly string[]) => [...affected, ...ownersOf(this.#deps.reader, namespaces)];
   }
 
   /** Adds what is new in the state. A new receiver is notified of what is open, not of the past. */
   #check(): void {
-    const lists = listsOf(this.#deps.reader);
+    const { reader, org } = this.#deps;
+    const lists = listsOf(reader);
     const stored = this.#deps.local.json<Delivered | null>(this.#name) ?? undefined;
     // After the start, or if another replica has posted in the meantime.
     if (this.#upTo.size === 0 || JSON.stringify(stored) !== this.#stored) {
@@ -213,7 +226,10 @@ export class Notifier {
       for (const [key, one] of Object.entries(stored?.remembered ?? {})) this.#remembered.set(key, one);
       const { upTo, words } = stored ?? {
         upTo: Object.fromEntries(lists.map(({ name, last }) => [name, last])),
-        words: Object.fromEntries(lists.flatMap(({ name, open }) => open.map((id) => [`${name}/${id}`, []]))),
+        words: Object.fromEntries([
+          ...lists.flatMap(({ name, open }) => open.map((id): [string, string[]] => [`${name}/${id}`, []])),
+          ...passkeyNotices(reader, org).map(([key]): [string, string[]] => [key, ['added']]),
+        ]),
       };
       for (const [name, last] of Object.entries(upTo)) this.#upTo.set(name, last);
       for (const [key, delivered] of Object.entries(words)) this.#delivered.set(key, delivered);
@@ -226,8 +242,8 @@ export class Notifier {
     }
   }
 
-  #begin(emergencies: readonly string[]): void {
-    const begun = emergencies.filter((key) => !this.#delivered.has(key));
+  #begin(keys: readonly string[]): void {
+    const begun = keys.filter((key) => !this.#delivered.has(key));
     for (const key of begun) this.#delivered.set(key, []);
     // Otherwise, after a crash, the end of one that was notified would never be sent.
     if (begun.length > 0) this.#save();

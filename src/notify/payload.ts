@@ -110,14 +110,17 @@ function teamsMessage({ text, data }: Event, mentions: readonly Mention[]): obje
     mentioned: { id: chatName, name: chat(member) },
   }));
   const called = { type: 'TextBlock', text: entities.map((entity) => entity.text).join(', '), wrap: true };
-  const url = textAt(data, 'source', 'url');
+  const actions = [
+    { type: 'Action.OpenUrl', title: 'Review and vote', url: textAt(data, 'votingUrl') },
+    { type: 'Action.OpenUrl', title: 'Open the source', url: textAt(data, 'source', 'url') },
+  ].filter(({ url }) => url !== '');
   const content = {
     $schema: 'http://adaptivecards.io/schemas/adaptive-card.json',
     type: 'AdaptiveCard',
     version: '1.2',
     body: [...(entities.length > 0 ? [called] : []), { type: 'RichTextBlock', inlines: [{ type: 'TextRun', text }] }],
     ...(entities.length > 0 && { msteams: { entities } }),
-    ...(url !== '' && { actions: [{ type: 'Action.OpenUrl', title: 'Open the source', url }] }),
+    ...(actions.length > 0 && { actions }),
   };
   return {
     type: 'message',

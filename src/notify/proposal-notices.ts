@@ -1,7 +1,8 @@
 import { allOf } from '../codec/english.ts';
-import { chat } from '../text/markdown.ts';
+import { chat, chatLink } from '../text/markdown.ts';
 import { command, joined, moment, named, say, words, type Sentence } from '../text/sentence.ts';
 import { personText, type Naming } from '../client/sentences/naming.ts';
+import { votingUrl } from '../client/sentences/voting-page.ts';
 import { timeOf } from '../client/time-text.ts';
 import { awaitsClaim, isSamePerson, mayVote, type Person } from '../governance/author.ts';
 import { voters } from '../governance/electors.ts';
@@ -20,6 +21,7 @@ import { stateDocument } from '../replica/state-document.ts';
 import type { OrgId } from '../types/brand.ts';
 import { namespacesOfProposal } from './concerned.ts';
 import { namingIn, type LocalDetails, type Message, type Notice, type NoticeReader } from './notice.ts';
+import { ballotKeys } from './passkeys.ts';
 import { changesText, statementsOf, summaryOf, titlesOf } from './summary.ts';
 import { affectedTeams } from './teams.ts';
 
@@ -65,6 +67,7 @@ export function proposalNotice(
     isLast: !isLive(proposal),
     message: () => aboutProposal(reader, proposal, { org, eventType, nowMs }, detailsOf?.(proposal)),
     affects: () => affectedTeams(reader, proposal),
+    leadsTo: ballotKeys(proposal, org),
     ...audienceOf(reader, proposal, detailsOf),
   };
 }
@@ -159,6 +162,7 @@ function aboutProposal(
   const end = deadline === null ? '' : moment(deadline);
   const verb = state === 'OPEN' ? 'approve' : eventType === 'unused' ? 'apply' : 'show';
   const run = `kubectl chain ${verb} proposal/${id}`;
+  const url = votingUrl(proposal, reader.organisation(org));
   const teams = [...new Set(proposal.requirements.flatMap(({ team }) => team ?? []))];
   const ofTeams = allOf(teams.map((team) => `team ${team}`));
   const status = {
@@ -182,7 +186,7 @@ function aboutProposal(
     ...(terms === '' ? [] : [words(`Terms: ${terms}.`)]),
     words(`Votes: ${progressText(proposal, progress, chat)}.`),
     ...(eventType === 'rejected' ? objectionOf(proposal, n) : []),
-    nextStep(proposal, command(run)),
+    nextStep(proposal, command(run), url),
   ];
   return {
     text: joined(text, ' '),
@@ -204,6 +208,7 @@ function aboutProposal(
       votes: counts.map(({ progress: _progress, ...count }) => count),
       progress: progressText(proposal, progress),
       command: run,
+      ...(url !== undefined && { votingUrl: url }),
     },
   };
 }
@@ -230,9 +235,11 @@ function objectionOf(proposal: Proposal, n: Naming): readonly Sentence[] {
   return last === undefined ? [] : [say`${personText(last, n)} wrote: "${last.reason.trim()}".`];
 }
 
-function nextStep(proposal: Proposal, step: Sentence): Sentence {
-  if (proposal.state !== 'OPEN' || !awaitsClaim(proposal)) return say`Run: ${step}`;
+/** No sign follows the link, because a chat could take it for a part of the address. */
+function nextStep(proposal: Proposal, step: Sentence, url: string | undefined): Sentence {
+  const ways = url === undefined ? undefined : say`with a passkey at ${chatLink(url)} or run: ${step}`;
+  if (proposal.state !== 'OPEN' || !awaitsClaim(proposal)) return ways ? say`Vote ${ways}` : say`Run: ${step}`;
   const verb = lacksReason(proposal) && proposal.requester.member !== null ? 'approve' : 'claim';
   const first = `kubectl chain ${verb} proposal/${proposal.id}${lacksReason(proposal) ? ' --reason TEXT' : ''}`;
-  return say`Its author must first run: ${command(first)}. Then run: ${step}`;
+  return say`Its author must first run: ${command(first)}. Then ${ways ? say`vote ${ways}` : say`run: ${step}`}`;
 }

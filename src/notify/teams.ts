@@ -3,7 +3,9 @@ import { textAt } from '../change/json.ts';
 import { stepInJson, stepInSentence } from '../client/sentences/step-in.ts';
 import { someOf } from '../codec/english.ts';
 import { readPolicies } from '../execution/active-config.ts';
-import { policyKey } from '../execution/state-keys.ts';
+import { orgKey, policyKey } from '../execution/state-keys.ts';
+import type { Person } from '../governance/author.ts';
+import { hasOnlyPasskey } from '../governance/members/passkeys.ts';
 import { matchesAnyGlob } from '../governance/pattern.ts';
 import { ownedNamespaces } from '../governance/teams/owners.ts';
 import { idOf, personOf } from '../governance/teams/roster.ts';
@@ -67,15 +69,18 @@ interface Concerned {
   readonly namespaces: readonly string[];
 }
 
-/** Adds the field `teams`. It addresses the affected teams, and mentions their members although they have no vote. */
+/** Adds the field `teams`. It addresses the affected teams, and mentions their members although they have no vote, except those who have only a passkey. */
 export function withTeams(reader: Reader, message: Message, eventType: string, concerned: Concerned): Message {
   const { affected, namespaces } = concerned;
   const teams = [...new Set([...affected, ...(message.teams ?? []), ...ownersOf(reader, namespaces)])].sort();
   const data = { ...message.data, ...(teams.length > 0 && { teams }) };
   if (affected.length === 0) return { ...message, data };
+  const hasTerminal = ({ org, member }: Person): boolean =>
+    stateDocument(reader, orgKey(org))?.members.some((one) => one.name === member && hasOnlyPasskey(one)) !== true;
   const told = teamsOf(committedDocuments(reader))
     .filter(({ name }) => affected.includes(name) && CALLS_THE_TEAM.includes(eventType))
-    .flatMap(({ members }) => members.map(personOf));
+    .flatMap(({ members }) => members.map(personOf))
+    .filter(hasTerminal);
   return {
     text: say`For ${affected.length === 1 ? 'team' : 'teams'} ${named(someOf(affected))}: ${message.text}`,
     data,

@@ -32,7 +32,7 @@
 {{- $at := first . }}
 {{- $receiver := last . }}
 {{- $format := toString ($receiver.format | default "cloudevents") }}
-{{- $ofCluster := dict "proposal" "waiting lapsing approved rejected superseded withdrawn expired unavailable unopposed unused lapsed revoked stale failed" "stop" "added" "rollback" "used unstored" "comment" "added" "finding" "open closed" "brake" "open closed" "access" "open used closed" "breakglass" "open used undecided overdue closed" "stepin" "open closed" "key" "frozen replaced" "controller" "refused resolved" }}
+{{- $ofCluster := dict "proposal" "waiting lapsing approved rejected superseded withdrawn expired unavailable unopposed unused lapsed revoked stale failed" "stop" "added" "rollback" "used unstored" "comment" "added" "finding" "open closed" "brake" "open closed" "access" "open used closed" "breakglass" "open used undecided overdue closed" "stepin" "open closed" "key" "frozen replaced" "passkey" "signed added replaced ended" "controller" "refused resolved" }}
 {{- $ofNode := dict "quorum" "lost restored" "replica" "lost halted resolved" "certificate" "expiring expired resolved" "clock" "ahead resolved" "tickets" "expiring expired resolved" "gate" "outdated resolved" "volume" "filling resolved" "backup" "overdue resolved" }}
 {{- $types := merge (dict) $ofCluster $ofNode }}
 {{- range $field, $value := pick $receiver "namespaces" "teams" "events" "chatNames" }}

@@ -1,6 +1,6 @@
-import type { Requirement } from '../../modules/proposals/types.ts';
+import type { Proposal, Requirement } from '../../modules/proposals/types.ts';
 import type { OrgId } from '../../types/brand.ts';
-import type { Organisation } from '../../types/chain.ts';
+import type { Member, Organisation } from '../../types/chain.ts';
 import type { Progress, VoterGroup } from '../../types/progress.ts';
 import { groupName, soleTeamOf } from '../approvers.ts';
 import {
@@ -15,11 +15,27 @@ import {
 import { voters } from '../electors.ts';
 import { frozenVotersHeard } from '../members/frozen-voters.ts';
 import { isLeaver } from '../members/leavers.ts';
-import { idOf, membersNamed, personOf, voterIds } from '../teams/roster.ts';
+import { hasOnlyPasskey, passkeyCap, passkeyOfMember } from '../members/passkeys.ts';
+import { idOf, membersNamed, personOf, terminalsOnly, voterIds } from '../teams/roster.ts';
 import { countRequirement, type TallyInput } from '../tally.ts';
 
+/** Without `config`, it is a proposal of changes. */
+type Counted = TallyInput & Partial<Pick<Proposal, 'config'>>;
+
+/** How many more approvals may come from passkeys. */
+export function passkeysLeft({ config = [], requirements, votes }: Counted): number {
+  const used = votes.filter(({ passkey, choice, frozen }) => passkey && choice === 'approve' && frozen !== true);
+  return passkeyCap({ config, requirements }) - used.length;
+}
+
+/** Nobody waits for a member without a terminal whose approval would be refused. */
+const canApprove = (proposal: Counted, org: Organisation, member: Member): boolean =>
+  hasOnlyPasskey(member)
+    ? passkeysLeft(proposal) > 0 && passkeyOfMember(org, member) !== undefined
+    : member.frozen !== true;
+
 export function progressOf(
-  proposal: TallyInput,
+  proposal: Counted,
   requirement: Requirement,
   organisation: (name: OrgId) => Organisation | undefined,
 ): Progress {
@@ -43,8 +59,10 @@ export function progressOf(
   const required = count.missingOrgs
     .filter((org) => org !== sole || isMet)
     .map((org) => consentOf(proposal, requirement, org, kOf(org), organisation(org)));
-  const canSign = ({ org, member }: Person): boolean =>
-    organisation(org)?.members.some(({ name, frozen }) => name === member && frozen !== true) === true;
+  const canSign = ({ org, member }: Person): boolean => {
+    const own = organisation(org);
+    return own?.members.some((one) => one.name === member && canApprove(proposal, own, one)) === true;
+  };
   const approvers = count.approvers.awaited.filter(canSign);
   const seats = count.approvers.groups.map((group) => ({
     name: group.teams.length === 0 ? '' : groupName(group),
@@ -54,7 +72,7 @@ export function progressOf(
   }));
   const team = soleTeamOf(requirement.approvers);
   const named = team !== undefined && team === requirement.team ? [teamGroup(proposal, team, seats, approvers)] : seats;
-  const everybody = voterIds(proposal.electors.flatMap((name) => organisation(name) ?? []));
+  const everybody = voterIds(proposal.electors.flatMap((name) => organisation(name) ?? []).map(terminalsOnly));
   const isOfCommittee = everybody.some((id) => !speaksForOrg(proposal, requirement, personOf(id)));
   const emptySeats = named.reduce((sum, group) => sum + group.needed - group.approved.length, 0);
   return {
@@ -145,8 +163,8 @@ function withoutBallot(proposal: TallyInput, org: Organisation | undefined): rea
   );
   // Those whom the directory froze may approve too, but they have probably left, so nobody waits for them.
   const heard = frozenVotersHeard(org, proposal).filter(({ name }) => !isLeaver(org, name));
-  return voters(org)
-    .filter(({ name, frozen }) => frozen !== true && !voted.has(name))
+  return [...voters(org), ...org.members.filter(hasOnlyPasskey)]
+    .filter((member) => canApprove(proposal, org, member) && !voted.has(member.name))
     .concat(heard)
     .map(({ name }) => name)
     .sort()

@@ -1,6 +1,7 @@
 import type { BallotChoice, Proposal } from '../../modules/proposals/types.ts';
 import { awaitsClaim, isSamePerson, type Person } from '../author.ts';
 import { currentVotes } from './later-votes.ts';
+import { passkeysLeft } from './progress.ts';
 import type { TallyInput } from '../tally.ts';
 import type { Progress, VoterGroup } from '../../types/progress.ts';
 import { lacksReason, type Reasoned } from '../reasons/required.ts';
@@ -21,6 +22,8 @@ interface Style {
   /** Entries of a list beyond this number are only counted. */
   readonly listedMax: number;
   readonly escape: (name: string) => string;
+  /** Those whose ballot a passkey has signed. */
+  readonly byPasskey: readonly Person[];
 }
 
 /** `1 of 2: alice; waiting for bob or carol`. Lists get shorter until the text fits. `escape` is applied to each name that a member chose. */
@@ -29,7 +32,8 @@ export function progressText(
   progress: readonly Progress[],
   escape: Style['escape'] = (name) => name,
 ): string {
-  const style = { isOpen: proposal.state === 'OPEN', isSole: proposal.electors.length === 1, escape };
+  const byPasskey = currentVotes(proposal).filter(({ passkey, frozen }) => passkey && frozen !== true);
+  const style = { isOpen: proposal.state === 'OPEN', isSole: proposal.electors.length === 1, escape, byPasskey };
   let text = '';
   for (let listedMax = LISTED_MAX; listedMax > 0; listedMax -= 1) {
     text = sentences(proposal, progress, { ...style, listedMax }).join('. ');
@@ -55,9 +59,15 @@ function sentences(proposal: Voted, progress: readonly Progress[], style: Style)
     ),
     ...ballots('Against', 'reject'),
     ...ballots('Abstained', 'abstain'),
+    ...(style.isOpen && isCapReached(proposal, progress) ? ['The other approvals need a terminal'] : []),
     ...(style.isOpen && awaitsClaim(proposal) ? [claimText(proposal)] : []),
   ];
 }
+
+const isCapReached = (proposal: Voted, progress: readonly Progress[]): boolean =>
+  proposal.votes.some(({ passkey }) => passkey) &&
+  passkeysLeft(proposal) <= 0 &&
+  progress.some(({ missing }) => missing > 0);
 
 function policyText({ needed, given, orgs, groups, committee }: Progress, style: Style): string {
   const counted = orgs.filter((org) => style.isSole || org.approved.length >= org.needed);
@@ -117,8 +127,11 @@ function awaitedOrg({ name, needed, approved, awaited }: VoterGroup, style: Styl
   return `${name} (${approved.length === 0 ? whom : countText(approved.length, needed, approved, whom, inside)})`;
 }
 
-const namesOf = (people: readonly Person[], { isSole, escape }: Style): readonly string[] =>
-  people.map(({ org, member }) => escape(isSole ? member : `${org}/${member}`));
+const namesOf = (people: readonly Person[], { isSole, escape, byPasskey }: Style): readonly string[] =>
+  people.map((person) => {
+    const name = escape(isSole ? person.member : `${person.org}/${person.member}`);
+    return byPasskey.some((one) => isSamePerson(one, person)) ? `${name} (passkey)` : name;
+  });
 
 const allOf = (people: readonly Person[], style: Style): string => listed(namesOf(people, style), ', ', style);
 

@@ -9,6 +9,7 @@ import { named, say, type Text } from '../../text/sentence.ts';
 import { inline } from '../../text/terminal.ts';
 import { patternsOf, reasonText } from '../../governance/reasons/required.ts';
 import { nameAmong } from '../../client/sentences/naming.ts';
+import { capText } from '../../client/sentences/voting-page.ts';
 
 /** Who proposes what and why, and where the vote stands. */
 export interface Heading {
@@ -55,6 +56,8 @@ const LABELS = {
   binding: 'Binding',
   caller: 'Valid only for',
   policy: 'Policy',
+  passkeys: 'Passkeys',
+  'voting-page': 'Voting page',
   vote: 'Vote',
   'later-vote': 'Later vote',
   'not-voted': 'Not voted',
@@ -169,6 +172,7 @@ function rowsOf(proposal: ProposalJson, counts: string, now: number, isFull: boo
     ...proposal.requirements
       .filter((one) => isFull || !isOnlyACount(one, proposal))
       .map((requirement) => ['policy', requirementText(requirement, proposal.electors)] as const),
+    ...passkeyFields(proposal, isFull),
     // The progress names those who only approve.
     ...proposal.votes
       .filter(({ choice, reason, frozen }) => !isBrief || choice !== 'approve' || reason !== '' || frozen)
@@ -194,10 +198,18 @@ const claimNote = ({ id, missing, requirements }: ProposalJson): string =>
 const stateText = ({ state, endCode }: ProposalJson): string => `${state} ${endCode}`.trimEnd();
 
 const voteText = (
-  { org, member, choice, reason, frozen }: ProposalJson['votes'][number],
+  { org, member, choice, reason, frozen, passkey }: ProposalJson['votes'][number],
   { electors }: ProposalJson,
 ): string =>
-  `${nameAmong(electors, `${org}/${member}`)}: ${choice}${reason === '' ? '' : ` (${reason})`}${frozen ? '; does not count: the key is frozen or may no longer vote' : ''}`;
+  `${nameAmong(electors, `${org}/${member}`)}: ${choice}${passkey ? ', with a passkey' : ''}${reason === '' ? '' : ` (${reason})`}${frozen ? '; does not count: the key is frozen or may no longer vote' : ''}`;
+
+function passkeyFields({ passkeys, state, electors }: ProposalJson, isFull: boolean): readonly Row[] {
+  if (passkeys === undefined || (state !== 'OPEN' && !isFull)) return [];
+  return [
+    ['passkeys', capText(passkeys.cap)],
+    ...passkeys.pages.map(({ org, url }): Row => ['voting-page', electors.length > 1 ? `${url} (for ${org})` : url]),
+  ];
+}
 
 function stopFields({ stop, electors }: ProposalJson): readonly Row[] {
   if (stop === undefined) return [];

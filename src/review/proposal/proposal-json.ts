@@ -1,8 +1,10 @@
+import { votingUrl } from '../../client/sentences/voting-page.ts';
 import { timeOf } from '../../client/time-text.ts';
 import { boundDigest } from '../../codec/change-digest.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { awaitsClaim, approverExclusionOf, exclusionOf, isSamePerson, signedAuthors } from '../../governance/author.ts';
-import { awaitedPeople, progressOf } from '../../governance/progress/progress.ts';
+import { passkeyCap } from '../../governance/members/passkeys.ts';
+import { awaitedPeople, passkeysLeft, progressOf } from '../../governance/progress/progress.ts';
 import { progressText } from '../../governance/progress/text.ts';
 import { strictest } from '../../governance/requirement.ts';
 import { countRequirement } from '../../governance/tally.ts';
@@ -76,7 +78,17 @@ export interface ProposalJson {
     readonly sequence: number;
     /** True if its key was frozen afterwards, or lost its vote: then it does not count. */
     readonly frozen: boolean;
+    /** It was signed on a voting page, by a passkey. */
+    readonly passkey?: true;
   }[];
+  /** Absent if no passkey may vote on it. */
+  readonly passkeys?: {
+    /** How many approvals may come from passkeys, and how many more. */
+    readonly cap: number;
+    readonly left: number;
+    /** While the vote is open: its address on the page of each organisation that has one. */
+    readonly pages: readonly { readonly org: string; readonly url: string }[];
+  };
   /** Rejections and abstentions after the first use, with excerpts of their reasons. They replace those of `votes`. */
   readonly laterVotes?: ProposalJson['votes'];
   /** If its approval was ended after the first use. */
@@ -219,6 +231,7 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
     progress: progressText(proposal, ofPolicies),
     electors: proposal.electors,
     votes: proposal.votes.map(voteJson),
+    ...passkeysJson(loaded),
     ...(proposal.laterVotes && { laterVotes: proposal.laterVotes.map(voteJson) }),
     ...(proposal.stop && { stop: stopJson(proposal.stop) }),
     comments: describeComments(proposal, loaded.commentTexts),
@@ -256,8 +269,28 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
 }
 
 function voteJson(vote: Vote): ProposalJson['votes'][number] {
-  const { org, member, choice, reason, atMs, leaf, sequence, frozen = false } = vote;
-  return { org, member, choice, reason, time: timeOf(atMs), record: leaf, sequence, frozen };
+  const { org, member, choice, reason, atMs, leaf, sequence, frozen = false, passkey } = vote;
+  return {
+    org,
+    member,
+    choice,
+    reason,
+    time: timeOf(atMs),
+    record: leaf,
+    sequence,
+    frozen,
+    ...(passkey && { passkey }),
+  };
+}
+
+function passkeysJson({ proposal, orgs }: LoadedProposal): Pick<ProposalJson, 'passkeys'> {
+  const cap = passkeyCap(proposal);
+  if (cap === 0) return {};
+  const pages = proposal.electors.flatMap((org) => {
+    const url = votingUrl(proposal, orgs.get(org));
+    return url === undefined ? [] : [{ org, url }];
+  });
+  return { passkeys: { cap, left: passkeysLeft(proposal), pages } };
 }
 
 const stopJson = ({ atMs, ...why }: Stop): NonNullable<ProposalJson['stop']> => ({ ...why, time: timeOf(atMs) });

@@ -15,6 +15,12 @@ export const POD_CONTROL: readonly Probe[] = [
   ...['pods/exec', 'pods/attach'].map((resource): Probe => ({ operation: 'CONNECT', group: '', resource })),
 ];
 
+/** Whoever can make one of these decides what a server in that namespace runs, or reads when it starts. */
+export const SERVER_CONTROL: readonly Probe[] = [
+  ...POD_CONTROL,
+  ...['configmaps', 'secrets'].map((resource): Probe => ({ operation: 'UPDATE', group: '', resource })),
+];
+
 /** `create` counts with `resourceNames` too: a server-side apply creates under a name. */
 export function permissionFor({ operation, group, resource, name }: Probe): Permission {
   return { verbs: VERBS[operation], group, resources: [resource], name: name?.includes(ANY) ? undefined : name };

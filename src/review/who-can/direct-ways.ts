@@ -16,17 +16,16 @@ import { knownPowers, powersText } from '../coverage/powers.ts';
 import { ANY, enforcer, operatorEntries, requestOf, type Probe } from '../coverage/requests.ts';
 import { inGroup, isOutsideNamespaces, overlaps, resourceText } from '../coverage/selectors.ts';
 import { DEFAULT_GATE_NAME } from '../cluster/configurations.ts';
-import { permissionFor, POD_CONTROL, POD_STARTS, type Abilities } from './abilities.ts';
+import { permissionFor, POD_STARTS, SERVER_CONTROL, type Abilities } from './abilities.ts';
 import type { Facts } from './facts.ts';
 import { installedWays } from './installed-ways.ts';
+import { pageWays } from './page-owners.ts';
 import { escalators } from './stand-ins.ts';
 import { open, type Way } from './ways.ts';
 
 const requests = (operations: readonly Operation[], group: string, ...resources: readonly string[]): Probe[] =>
   resources.flatMap((resource) => operations.map((operation) => ({ operation, group, resource })));
 
-/** Whoever can make one of these decides what a server in that namespace runs, or reads when it starts. */
-const SERVER_CONTROL = [...POD_CONTROL, ...requests(['UPDATE'], '', 'configmaps', 'secrets')];
 /** A Namespace keeps the labels that come through its subresources. */
 const RELABELLING = requests(['UPDATE'], '', 'namespaces', 'namespaces/status', 'namespaces/finalize').map((probe) => ({
   ...probe,
@@ -54,6 +53,7 @@ export function directWays(facts: Facts, abilities: Abilities, namespace: string
     ...mutatorBackends(facts, abilities, namespace),
     ...privilegedPods(facts, abilities, namespace),
     ...open({ way: 'kubelet', needs: 'credential' }, rbac.holders([KUBELET_API])),
+    ...pageWays(facts, abilities, namespace),
     ...open({ way: 'break-glass', needs: null }, onCall(facts, namespace)),
     ...open({ way: 'volumes' }, abilities.who(requests(['UPDATE', 'DELETE'], '', 'persistentvolumes'))),
     ...open({ way: 'nodes' }, abilities.who(requests(['UPDATE', 'DELETE'], '', 'nodes', 'nodes/status'))),

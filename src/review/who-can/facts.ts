@@ -5,7 +5,7 @@ import { ACCOUNT_PREFIX } from '../../governance/accounts.ts';
 import { TOKEN_SECRET } from '../../governance/rights.ts';
 import { actingTeams } from '../../modules/committee/teams.ts';
 import type { ClusterId } from '../../types/brand.ts';
-import type { ClusterRecord, Member, Team, UserBinding } from '../../types/chain.ts';
+import type { ClusterRecord, Member, Organisation, Team, UserBinding } from '../../types/chain.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { GateScopes } from '../../types/zone.ts';
 import { gateScopesOf, type ProvenScopes } from '../chain/gate-scopes.ts';
@@ -17,6 +17,7 @@ import type { Rules } from '../coverage/requests.ts';
 import { ADMISSION, CONFIGURATIONS, entriesOf, isGate } from '../cluster/configurations.ts';
 import type { ChainAccess } from '../sources.ts';
 import type { ClusterReader } from '../cluster/reader.ts';
+import { readPages, type PageFacts } from './page-places.ts';
 
 export interface People {
   readonly orgs: readonly {
@@ -26,6 +27,8 @@ export interface People {
   readonly bindings: readonly Pick<UserBinding, 'user' | 'org' | 'member'>[];
   /** With the committee in those for which it has stepped in. */
   readonly teams?: readonly Team[];
+  /** The same organisations with all that a vote counts. Absent before the chain exists. */
+  readonly electorate?: readonly Organisation[];
 }
 
 export interface Facts extends Survey {
@@ -44,13 +47,15 @@ export interface Facts extends Survey {
   readonly mutatingWebhooks: readonly Json[];
   /** The names of the Secrets that hold a token, by user. */
   readonly tokenSecrets: ReadonlyMap<string, readonly string[]> | undefined;
+  readonly pages?: readonly PageFacts[];
   /** The resources that the user may not list. */
   readonly unread: readonly string[];
 }
 
 export async function peopleOf(chain: ChainAccess, cluster: ClusterId): Promise<People> {
   const bindings = await userBindings(chain.reader, cluster);
-  return { orgs: await organisations(chain), bindings, teams: await evaluateOnState(chain.reader, actingTeams) };
+  const orgs = await organisations(chain);
+  return { orgs, electorate: orgs, bindings, teams: await evaluateOnState(chain.reader, actingTeams) };
 }
 
 /** The facts under the rules in force, for these namespaces. */
@@ -89,7 +94,16 @@ export async function readFacts(
     chainNamespace === undefined
       ? []
       : await list(`/apis/networking.k8s.io/v1/namespaces/${chainNamespace}/networkpolicies`);
-  const read = { namespaces, 'webhook configurations': validating && mutating, secrets, networkpolicies };
+  const hasPasskeys = rules.policies.some(({ spec }) => spec.require.passkeys !== undefined);
+  const pages = await readPages(list, people.electorate ?? [], chainNamespace);
+  const read = {
+    namespaces,
+    'webhook configurations': validating && mutating,
+    secrets,
+    networkpolicies,
+    "the voting page's services and ingresses":
+      hasPasskeys && pages.some(({ isPartial }) => isPartial) ? undefined : pages,
+  };
   return {
     rules,
     people,
@@ -104,6 +118,7 @@ export async function readFacts(
     networkPolicies: networkpolicies ?? [],
     mutatingWebhooks: (mutating ?? []).flatMap((one) => listAt(one, 'webhooks')),
     tokenSecrets: secrets,
+    pages,
     unread: [...rbac.unread, ...Object.entries(read).flatMap(([name, found]) => (found === undefined ? [name] : []))],
   };
 }

@@ -46,12 +46,13 @@ const asForgery = (step: Step): Step => ({
   how: `${step.how ?? WAYS[step.way].title}, and forge records`,
 });
 
-const abilitiesOf = new WeakMap<Facts, Abilities>();
+const known = new WeakMap<Facts, Abilities>();
+
+export const abilitiesOf = (facts: Facts): Abilities => known.getOrInsertComputed(facts, () => new Abilities(facts));
 
 /** `granted`: the ways that approvals have opened. */
 export function whoCanChange(facts: Facts, namespace: string, granted: readonly Way[] = []): readonly Answer[] {
-  const abilities = abilitiesOf.get(facts) ?? new Abilities(facts);
-  abilitiesOf.set(facts, abilities);
+  const abilities = abilitiesOf(facts);
   const found = new Map<Subject, Way[]>();
   const queue = [...BUILT_IN];
   const queued = new Map<Subject, Way[]>();

@@ -5,7 +5,8 @@ import { matchesGlob } from '../../governance/pattern.ts';
 import { when } from '../configuration/change-review.ts';
 import { distinct } from '../coverage/selectors.ts';
 import type { Facts } from './facts.ts';
-import { whoCanChange } from './search.ts';
+import { ownersText, pageAnswers, powerText } from './page-owners.ts';
+import { abilitiesOf, whoCanChange } from './search.ts';
 import { WAYS, type WayName } from './ways.ts';
 
 /** In one line. The command `who-can` lists all. */
@@ -31,7 +32,11 @@ export function summaryLines(facts: Facts, patterns: readonly string[]): readonl
       ([way, rows]) =>
         `  ${WAYS[way].title}: ${firstOf(distinct(rows.map(({ subject }) => subject)), SUBJECTS_MAX).join(', ')}`,
     );
-    return { namespace, lines };
+    const pages = pageAnswers(facts, abilitiesOf(facts), namespace).flatMap((page) => [
+      `  the owners of ${page.url}: ${ownersText(page)}`,
+      `    ${powerText(page)}`,
+    ]);
+    return { namespace, lines: [...lines, ...pages] };
   });
   return [
     ...[...Map.groupBy(answers, ({ lines }) => lines.join('\n')).values()].flatMap((same) => [

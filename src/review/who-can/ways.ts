@@ -25,6 +25,10 @@ export const WAYS = {
     remedy: "revoke the permission, or govern the account's namespace",
   },
   certificate: { title: 'issue a client certificate', remedy: 'limit the verb approve to other signers' },
+  page: {
+    title: 'turn the touches of passkeys into approvals',
+    remedy: 'revoke the permission, run the page on a host, or allow fewer passkeys',
+  },
   'break-glass': { title: 'use break-glass, and get votes later', remedy: 'remove the role emergency' },
   repair: { title: 'repair while the chain is down', remedy: 'propose cluster --revoke-repair' },
   access: { title: 'use temporary access', remedy: 'withdraw the proposal that gave the access' },

@@ -55,8 +55,8 @@ async function forbidServices(actor: Actor): Promise<void> {
   expect(await actor.send('POST', `${SHOP}/resourcequotas`, quota)).toMatchObject(quota);
 }
 
-/** See `company/night.test.ts` for the ways that need an outage, and the unit tests for an access. */
-type TestedElsewhere = 'installed-gate' | 'repair' | 'access';
+/** See `company/night.test.ts` for the ways that need an outage, and the unit tests for an access and the voting page. */
+type TestedElsewhere = 'installed-gate' | 'repair' | 'access' | 'page';
 
 /** In the order in which they are taken: after the last one, there is no gate. */
 export const CASES: Readonly<Record<Exclude<WayName, TestedElsewhere>, Case>> = {

@@ -9,6 +9,7 @@ import { ballotOf, isTooLate } from './ballot.ts';
 import { describeProposal } from '../../../../src/review/proposal/proposal-json.ts';
 import { checkedTerms, loadProposal } from '../../../../src/review/proposal/proposal.ts';
 import { plainly, tell } from '../terminal/tell.ts';
+import { votingLinkLines } from './wait.ts';
 
 /** `later`: the vote was not offered, so the author is asked only if the opened proposal waits for it after all. */
 type AuthorVote = 'yes' | 'no' | 'later';
@@ -58,7 +59,7 @@ export async function addAuthorVote(
         if (!isTooLate(error)) throw error;
       });
     }
-    const { progress } = describeProposal(await loadProposal(reader, id, false));
-    tell(terminal, `proposal/${id}: ${progress}`);
+    const voted = describeProposal(await loadProposal(reader, id, false));
+    tell(terminal, `proposal/${id}: ${voted.progress}`, ...votingLinkLines(voted));
   }
 }

@@ -125,12 +125,20 @@ function waitingLines(loaded: Progress): readonly string[] {
   return [...voteLines(describeProposal(loaded)), `voters: kubectl chain approve ${id}`];
 }
 
+/** For the author to pass on, while a passkey may still approve. */
+export const votingLinkLines = ({ passkeys, electors }: ProposalJson): readonly string[] =>
+  passkeys === undefined || passkeys.left <= 0
+    ? []
+    : passkeys.pages.map(({ org, url }) => `voters${electors.length > 1 ? ` of ${org}` : ''} with a passkey: ${url}`);
+
 /** How the vote stands, for whoever waits for it. */
-export function voteLines({ id, state, progress, missing, comments, electors }: ProposalJson): readonly string[] {
+export function voteLines(proposal: ProposalJson): readonly string[] {
+  const { id, state, progress, missing, comments, electors } = proposal;
   const count = `proposal/${id}: ${progress}`;
   if (state !== 'OPEN') return [count];
   return [
     count,
+    ...votingLinkLines(proposal),
     ...(missing.claim ? [`the author: kubectl chain claim ${id}${missing.reason ? ' --reason TEXT' : ''}`] : []),
     ...comments.map(
       ({ org, member }, i) =>

@@ -16,7 +16,9 @@ import { presentFacts } from '../../../../src/review/who-can/facts.ts';
 import { readApprovalRights } from '../../../../src/review/who-can/read-approvals.ts';
 import { grantedWays, rightRows } from '../../../../src/review/who-can/right-rows.ts';
 import { rightsTable } from './rights-table.ts';
-import { whoCanChange, type Answer } from '../../../../src/review/who-can/search.ts';
+import { pageAnswers } from '../../../../src/review/who-can/page-owners.ts';
+import { pageLines } from './page-lines.ts';
+import { abilitiesOf, whoCanChange, type Answer } from '../../../../src/review/who-can/search.ts';
 import { SHARED_KEYS_UNSEEN, sharedVoterWarnings } from '../../../../src/review/who-can/shared-voters.ts';
 import { NEVER_SEEN, unreadLines } from '../../../../src/review/who-can/summary.ts';
 import { pipelineWarnings } from '../../../../src/review/who-can/with-pipeline.ts';
@@ -55,11 +57,13 @@ export async function whoCan(terminal: Terminal, [word]: readonly string[], opti
     const company = { ...staff, policies: rules.policies, stepIns, bindings: facts.people.bindings };
     const owner = ownershipOf(company, { cluster: rules.cluster.name, namespace }, answers) ?? null;
     const committee = committeeIds(staff.orgs);
-    await printList(terminal, options, view, answers, { namespace, unread, rights: rows, committee, owner });
+    const pages = pageAnswers(facts, abilitiesOf(facts), namespace);
+    await printList(terminal, options, view, answers, { namespace, unread, rights: rows, committee, owner, pages });
     // Scripts that read the rows take each for somebody who can act alone.
     const isForPerson = isTable(options) && options.headers !== false;
     if (isForPerson && rows.length > 0) terminal.stdout(`\n${rightsTable(rows)}`);
     if (isForPerson && owner !== null) answer(terminal, '', ...ownershipLines(owner, committee, staff.orgs.length > 1));
+    if (isForPerson) for (const page of pages) answer(terminal, '', ...pageLines(page));
     const covered = coveredNamespaces(rules);
     const { orgs, shared } = await votersOf(session);
     const policies = rules.policies.filter(

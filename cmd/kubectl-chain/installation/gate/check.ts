@@ -26,6 +26,10 @@ import { openFindings } from '../../../../src/review/ratification/findings.ts';
 import { checkScreen } from './check-screen.ts';
 import { controllerLayers } from './controller-layer.ts';
 import { directoryLayers } from './people/directory-layer.ts';
+import { pageLayers } from './people/page-layer.ts';
+import { ownKeyIds } from '../../core/chain/own-keys.ts';
+import { keyIdOf } from '../../../../src/crypto/index.ts';
+import type { Organisation } from '../../../../src/types/chain.ts';
 import { driverLayer } from './driver-layer.ts';
 import { guardLayers } from './guard-layers.ts';
 import { hookLayers } from './hook-layers.ts';
@@ -189,12 +193,15 @@ async function layersOf(session: Session, options: ListOptions): Promise<readonl
   const rules = { cluster: record, policies };
   const covered = coveredNamespaces(rules);
   const facts = await presentFacts(session, kube, rules, covered);
-  const { scopes } = facts;
+  const { scopes, pages = [] } = facts;
+  const orgs = await organisations(session);
+  const company = { chain: session.chain.genesisHash, orgs, own: await ownAmong(session, orgs), policies, pages };
   const layers = [
     ...(await hookLayers(list, record, { guard, operators, scopes }, validators)),
     ...zoneLayers(record, scopes),
     ...(await policyLayers(session, kube, record, policies)),
-    ...directoryLayers(await organisations(session), session.terminal.nowMs()),
+    ...directoryLayers(orgs, session.terminal.nowMs()),
+    ...(await pageLayers(company, session.terminal.env)),
     ...observerLayers(record, guard, validators, reports),
     await driverLayer(list, record, policies),
     await templateLayer(list, new MutatorReports(reports, observersNeeded(validators, record))),
@@ -211,6 +218,13 @@ async function layersOf(session: Session, options: ListOptions): Promise<readonl
   ];
   const statuses = everyStatus(answers).filter((status) => textAt(status, 'cluster', 'name') === record.name);
   return [...layers, ...reportLayers(layers, record.name, statuses, reports, naming)];
+}
+
+/** The only organisation, or those of which the user has a key. */
+async function ownAmong({ terminal }: Session, orgs: readonly Organisation[]): Promise<readonly Organisation[]> {
+  if (orgs.length === 1) return orgs;
+  const keys = await ownKeyIds(terminal);
+  return orgs.filter(({ members }) => members.some(({ key }) => keys.has(keyIdOf(key))));
 }
 
 function findingsLayer(open: readonly Finding[], naming: Naming): Layer {
