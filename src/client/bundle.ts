@@ -1,3 +1,4 @@
+import { passkeyOf } from '../codec/passkey.ts';
 import { sshKeyOf, sshKeyText, type SshKey } from '../codec/ssh-key.ts';
 import { SSHSIG_NAMESPACE } from '../codec/sshsig.ts';
 import { verifyBody, type VerifiedBody } from '../change/index.ts';
@@ -40,6 +41,7 @@ import type { Hash, PublicKeyHex } from '../types/brand.ts';
 import type { Organisation, Validator } from '../types/chain.ts';
 import type { BlockLeaf, Leaf } from '../types/leaf.ts';
 import type { Payload } from '../types/transaction.ts';
+import { passkeyIn } from './approvals/passkey-ballot.ts';
 
 const { sha256 } = nativeBackend;
 
@@ -128,8 +130,8 @@ export function derivedFiles({ genesis, validators, record, settlement }: Proven
   if (record === undefined) return derived;
   derived.set(BUNDLE.statement, record.transaction.bytes);
   if (record.signer === null) return derived;
-  if (record.transaction.payload.alg === 'sshsig') derived.set(BUNDLE.sshSigner, allowedSignersOf(record.signer));
-  else derived.set(BUNDLE.signer, pemOf(record.signer));
+  if (record.transaction.payload.alg === 'ed25519') derived.set(BUNDLE.signer, pemOf(record.signer));
+  else derived.set(BUNDLE.sshSigner, allowedSignersOf(record.signer));
   return derived;
 }
 
@@ -299,7 +301,7 @@ function recordIn(
       : [...genesis.orgs, ...organisationIn(values, payload.org)].flatMap(({ name, members }) =>
           name === payload.org ? members.flatMap((member) => (member.name === payload.member ? [member.key] : [])) : [],
         );
-  const signer = candidates.find((key) => keyIdOfPublicKey(key, sha256) === keyId) ?? null;
+  const signer = passkeyIn(transaction) ?? candidates.find((key) => keyIdOfPublicKey(key, sha256) === keyId) ?? null;
   if (signer !== null) verifyTransaction(transaction, signer, nativeBackend);
   return { index, leaf, transaction, timeMs, appVersion, signer };
 }
@@ -341,7 +343,9 @@ function pemOf(key: PublicKeyHex): Uint8Array {
 
 /** For `ssh-keygen -Y verify -I signer`. */
 function allowedSignersOf(key: PublicKeyHex): Uint8Array {
-  return utf8Encode(`signer namespaces="${SSHSIG_NAMESPACE}" ${sshKeyText(sshKeyOf(key) as SshKey)}\n`);
+  return utf8Encode(
+    `signer namespaces="${SSHSIG_NAMESPACE}" ${sshKeyText((sshKeyOf(key) ?? passkeyOf(key)) as SshKey)}\n`,
+  );
 }
 
 function fileIn(files: BundleFiles, name: string): Uint8Array {

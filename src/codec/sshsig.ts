@@ -36,6 +36,14 @@ export const headOf = (key: SshKey): Uint8Array => concatBytes(MAGIC, VERSION, s
 export const ecdsaValue = (bare: Uint8Array): Uint8Array =>
   sshStrings(mpint(bare.subarray(0, SCALAR_BYTES)), mpint(bare.subarray(SCALAR_BYTES, SIGNATURE_BYTES)));
 
+/** The key that an SSHSIG names as its signer. Undefined if it is cut off. */
+export const keyBlobIn = (sshsig: Uint8Array): Uint8Array | undefined =>
+  readWhole(sshsig.subarray(MAGIC.length + VERSION.length), (reader) => {
+    const blob = readSshString(reader);
+    reader.bytes(reader.left);
+    return blob;
+  });
+
 /** What `ssh-keygen -Y sign` writes between its armour lines, before base64. */
 export function encodeSshsig(key: SshKey, bare: Uint8Array): Uint8Array {
   const value = key.curve === 'ed25519' ? bare.subarray(0, SIGNATURE_BYTES) : ecdsaValue(bare);

@@ -12,7 +12,7 @@ import {
   verifyTransaction,
   type DecodedLeaf,
 } from '../../ledger/index.ts';
-import { count, hash, memberPublicKey } from '../../schema/scalars.ts';
+import { count, hash, memberPublicKey, passkey } from '../../schema/scalars.ts';
 import type { Hash, PublicKeyHex } from '../../types/brand.ts';
 import type { Json } from '../../types/json.ts';
 import { decodeProven, wrong } from '../bundle.ts';
@@ -60,7 +60,7 @@ export function verifyProvenLeaf({ index, leaf, proof }: z.infer<typeof provenLe
 const fileSchema = z.strictObject({
   v: z.literal(1),
   details: z.string().nullable(),
-  keys: z.array(memberPublicKey),
+  keys: z.array(z.union([memberPublicKey, passkey])),
   leaves: z.array(provenLeafSchema),
   policies: z.array(z.strictObject({ name: z.string(), spec: z.unknown() })),
   states: z.array(z.unknown()).min(1),

@@ -4,6 +4,7 @@ import { ticketName } from '../../modules/emergency/tickets.ts';
 import { canonicalText } from '../../codec/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { isApprover, isBallotExcluded, speaksForOrg } from '../../governance/author.ts';
+import { passkeyCap } from '../../governance/members/passkeys.ts';
 import type { PolicySpec } from '../../governance/policy.ts';
 import { requirementsOf } from '../../governance/requirement.ts';
 import { countRequirement, tally, type VotesRequired } from '../../governance/tally.ts';
@@ -22,6 +23,7 @@ import type { Proposal, ProposalDetails, Requirement, Vote } from '../../modules
 import type { Hash, StateKey } from '../../types/brand.ts';
 import type { ApproverGroup } from '../../types/chain.ts';
 import { wrong } from '../bundle.ts';
+import { pageIn } from './passkey-ballot.ts';
 import { isEmergency, type ApprovalFile, type Subject } from './approval-file.ts';
 import { grantCovers, grantOf, policyRequirements } from '../../modules/access/coverage.ts';
 import { countApprovers } from '../../governance/approvers.ts';
@@ -33,6 +35,8 @@ const { sha256 } = nativeBackend;
 /** A member's last ballot before the record. `void`: its key was frozen or its role taken; `replaced`: the member voted again after the record. */
 export interface ProvenBallot extends Vote {
   readonly key: string;
+  /** Only for a passkey: the page on which it signed. */
+  readonly origin?: string;
   readonly status: 'valid' | 'void' | 'replaced';
 }
 
@@ -122,7 +126,8 @@ function termsIn(file: ApprovalFile, id: number, { genesis, hash }: LoadedGenesi
     throw refuse('its terms are not those that were voted on');
   // Voters may reject or abstain before the author has given the required reason.
   const unreasoned = proposal.origin === 'refusal' && termsHashOf(sha256, hash, { ...proposal, reason: '' }, digests);
-  const ballots = file.records.flatMap(({ index, leaf, transaction: { payload }, key }): ProvenBallot[] => {
+  const ballots = file.records.flatMap(({ index, leaf, transaction, key }): ProvenBallot[] => {
+    const { payload } = transaction;
     if (payload.kind === 'breakglass') return [];
     if (
       payload.kind !== 'ballot' ||
@@ -133,10 +138,18 @@ function termsIn(file: ApprovalFile, id: number, { genesis, hash }: LoadedGenesi
     )
       throw refuse(`record ${index} is not an accepted vote on proposal/${id}`);
     const { org, member, choice, sequence, reason } = payload;
-    return [{ org, member, choice, sequence, reason, leaf: index as Vote['leaf'], atMs: 0, key, status: 'valid' }];
+    const origin = pageIn(transaction);
+    const mark = origin !== undefined && ({ passkey: true, origin } as const);
+    return [
+      { org, member, choice, sequence, reason, leaf: index as Vote['leaf'], atMs: 0, key, status: 'valid', ...mark },
+    ];
   });
-  const missing = proposal.votes.find((vote) => !ballots.some(({ leaf }) => leaf === vote.leaf));
-  if (missing !== undefined) throw refuse(`the vote of ${nameOf(missing)} is missing`);
+  for (const vote of proposal.votes) {
+    const ballot = ballots.find(({ leaf }) => leaf === vote.leaf);
+    if (ballot === undefined) throw refuse(`the vote of ${nameOf(vote)} is missing`);
+    if (ballot.passkey !== vote.passkey)
+      throw refuse(`the state and the ballot of ${nameOf(vote)} disagree about whether a passkey signed it`);
+  }
   const policies = file.policies.map(({ name, spec }) => ({
     name,
     spec: spec as PolicySpec,
@@ -172,6 +185,14 @@ function ballotsBefore({ proposal, ballots }: Terms, index: number): readonly Pr
   });
 }
 
+/** A void or replaced approval may have made room for another, and the state does not say when. So only the valid ones count against the cap. */
+function exceedsPasskeyCap(proposal: Proposal, ballots: readonly ProvenBallot[]): boolean {
+  const cap = passkeyCap(proposal);
+  const ofPasskeys = ballots.filter(({ passkey }) => passkey);
+  if (cap === 0) return ofPasskeys.length > 0;
+  return ofPasskeys.filter(({ choice, status }) => choice === 'approve' && status === 'valid').length > cap;
+}
+
 function counted(terms: Terms, index: number): ProvenApproval {
   const { proposal, votesRequired, asOfMs } = terms;
   const ballots = ballotsBefore(terms, index).toSorted((a, b) => a.leaf - b.leaf);
@@ -183,7 +204,8 @@ function counted(terms: Terms, index: number): ProvenApproval {
   };
   // Last, because the state does not say whether somebody left a team before or after the record.
   const withFormer = { ...then, roster: rosterAtApproval(proposal.roster) };
-  const met = [standing, then, withFormer].find((one) => tally(one, votesRequired).kind === 'approved');
+  const candidates = exceedsPasskeyCap(proposal, ballots) ? [] : [standing, then, withFormer];
+  const met = candidates.find((one) => tally(one, votesRequired).kind === 'approved');
   const counts = (vote: Vote): boolean =>
     met !== undefined &&
     vote.choice === 'approve' &&

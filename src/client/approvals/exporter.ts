@@ -30,6 +30,7 @@ import { descriptorIn } from '../config-title.ts';
 import type { EndpointPool } from '../endpoint-pool.ts';
 import type { Heads } from '../heads.ts';
 import type { RecordQuery } from '../history.ts';
+import { passkeyIn } from './passkey-ballot.ts';
 import { documentOf, statePath } from '../state-values.ts';
 import { isEmergency, type SignedLog, type Subject } from './approval-file.ts';
 import { ratifiedBy, usesOf } from './approval.ts';
@@ -101,8 +102,10 @@ export class ApprovalExporter {
     const keys = new Set<string>();
     for (const decoded of leaves.map(({ leaf }) => decodeLeaf(fromBase64(leaf)))) {
       if (decoded.kind === 'block') continue;
-      const { keyId, payload } = decodeTransaction(decoded.tx, sha256);
-      if ('org' in payload) keys.add(await this.#find(this.#keys, keyId, orgKey(payload.org)));
+      const transaction = decodeTransaction(decoded.tx, sha256);
+      const { keyId, payload } = transaction;
+      if ('org' in payload)
+        keys.add(passkeyIn(transaction) ?? (await this.#find(this.#keys, keyId, orgKey(payload.org))));
     }
     const required = proposal === null ? [] : policyRequirements(proposal);
     const policies = [];

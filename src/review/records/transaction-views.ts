@@ -33,6 +33,8 @@ export interface Subject {
   readonly reason: string;
   /** Only for a write that a node admitted without a quorum: the error code that says why. */
   readonly undecided?: string;
+  /** Only for a ballot that a passkey signed. */
+  readonly passkey?: true;
 }
 
 const upper = <T extends string>(text: T): Uppercase<T> => text.toUpperCase() as Uppercase<T>;
@@ -102,10 +104,11 @@ const TRANSACTION_VIEWS: { readonly [K in Payload['kind']]: TransactionView<Extr
       return { cluster, name: ids.join(','), reason };
     }),
     reviews: listed(['PREPARE'], ['proposals'], () => ({})),
-    ballot: listed(['APPROVE', 'REJECT', 'ABSTAIN'], ['proposals'], ({ proposal, choice, reason }) => ({
+    ballot: listed(['APPROVE', 'REJECT', 'ABSTAIN'], ['proposals'], ({ proposal, choice, reason, alg }) => ({
       operation: upper(choice),
       name: String(proposal),
       reason,
+      ...(alg === 'passkey' && { passkey: true }),
     })),
     claim: listed(['CLAIM', 'UNCLAIM'], ['proposals'], ({ proposal, claim }) => ({
       operation: claim ? 'CLAIM' : 'UNCLAIM',

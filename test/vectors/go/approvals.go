@@ -199,7 +199,7 @@ func (b *bundle) approval(raw []byte, r any, log included, chain string, isEmerg
 		})
 		must(len(list(file, "policies")) == len(ofPolicies), "a policy is missing")
 		for i, policy := range list(file, "policies") {
-			asked, fields := list(p, "requirements")[i], "approvals approvers committee requiredOrgs veto excludeAuthor reason"
+			asked, fields := list(p, "requirements")[i], "approvals approvers committee requiredOrgs veto excludeAuthor reason passkeys"
 			must(at(asked, "team") == at(policy, "spec", "owner"), "another owner")
 			must(has(asked, "signedAuthor") == (at(policy, "spec", "require", "signedAuthor") == true), "another policy")
 			must(hashOf("policy", policy) == text(asked, "policyDigest") && equal(pick(asked, fields), pick(at(policy, "spec", "require"), fields)), "another policy")
@@ -211,6 +211,7 @@ func (b *bundle) approval(raw []byte, r any, log included, chain string, isEmerg
 	for _, vote := range list(p, "votes") {
 		own := slices.DeleteFunc(slices.Clone(all), func(one ballot) bool { return person(one.payload) != person(vote) || one.index > number(vote, "leaf") })
 		must(len(own) > 0 && own[len(own)-1].index == number(vote, "leaf"), "a ballot is missing")
+		must(has(vote, "passkey") == byPasskey(own[len(own)-1].payload), "a vote has the wrong mark")
 		if next := slices.IndexFunc(own, func(one ballot) bool { return isChange && one.index > index }); next < 0 {
 			then = append(then, ballot{own[len(own)-1].payload, number(vote, "leaf"), !has(vote, "frozen")})
 		} else if next > 0 && number(own[next].payload, "sequence") == number(own[next-1].payload, "sequence")+1 {
@@ -250,7 +251,7 @@ func (b *bundle) approval(raw []byte, r any, log included, chain string, isEmerg
 	if found.Approvers == nil {
 		found = approval{"APPROVED_THEN", count(p, then, list(p, "claims"), k, "members", "former")}
 	}
-	if found.Approvers == nil {
+	if found.Approvers == nil || exceedsCap(p, then) {
 		return approval{"UNPROVEN", []string{}}
 	} else if isEmergency {
 		found.Status = "RATIFIED"
@@ -260,9 +261,8 @@ func (b *bundle) approval(raw []byte, r any, log included, chain string, isEmerg
 
 func checkSignature(tx any, keys []any) {
 	signature, kind, payload := list(tx, "signatures")[0], text(tx, "payloadType"), decoded(text(tx, "payload"))
-	message := fmt.Sprintf("DSSEv1 %d %s %d %s", len(kind), kind, len(payload), payload)
 	must(slices.ContainsFunc(keys, func(key any) bool {
-		return hex.EncodeToString(digest(unhex(key))) == text(signature, "keyid") && isSigned(unhex(key), message, decoded(text(signature, "sig")))
+		return hex.EncodeToString(digest(unhex(key))) == text(signature, "keyid") && isSigned(unhex(key), kind, payload, decoded(text(signature, "sig")))
 	}), "no key has signed a ballot")
 }
 

@@ -527,13 +527,17 @@ func (b *bundle) signer(e envelope, by signer, height int64, entries map[string]
 			}
 		}
 	}
+	if byPasskey(parse(e.Payload)) {
+		key := keyIn(e.Signatures[0].Sig)
+		must(hex.EncodeToString(digest(key)) == e.Signatures[0].KeyID, "statement.json: another passkey")
+		keys = append(keys, hex.EncodeToString(key))
+	}
 	for _, text := range keys {
 		key, err := hex.DecodeString(text)
 		if err != nil || hex.EncodeToString(digest(key)) != e.Signatures[0].KeyID {
 			continue
 		}
-		message := fmt.Sprintf("DSSEv1 %d %s %d %s", len(e.PayloadType), e.PayloadType, len(e.Payload), e.Payload)
-		if !isSigned(key, message, e.Signatures[0].Sig) {
+		if !isSigned(key, e.PayloadType, e.Payload, e.Signatures[0].Sig) {
 			return "", errors.New("statement.json: the signature is invalid")
 		}
 		return text, nil

@@ -72,6 +72,14 @@ type verdict struct {
 }
 
 func main() {
+	if len(os.Args) == 3 && os.Args[1] == "--passkeys" {
+		file, _ := os.ReadFile(os.Args[2])
+		for _, one := range list(parse(file), "signatures") {
+			err := checkPasskey(unhex(at(parse(file), "key")), text(parse(file), "message"), decoded(text(one, "sig")))
+			fmt.Printf("%s: %v\n", text(one, "name"), err)
+		}
+		return
+	}
 	if len(os.Args) > 2 {
 		bundles(os.Args[1], os.Args[2:])
 		return

@@ -4,6 +4,7 @@ import { timeOf } from '../../../../src/client/time-text.ts';
 import { allOf } from '../../../../src/codec/english.ts';
 import { groupName } from '../../../../src/governance/approvers.ts';
 import { grantText } from '../../../../src/governance/basis.ts';
+import { capOf } from '../../../../src/governance/members/passkeys.ts';
 
 const COVERS = {
   digest: '',
@@ -42,11 +43,13 @@ export function approvalText(approval: ProvenApproval): string {
     incident === null
       ? ''
       : `made without votes${incident === '' ? '' : ` for incident ${JSON.stringify(incident)}`}; `;
-  const remarks = ballots.flatMap(({ org, member, choice, status: counts }) => {
+  const remarks = ballots.flatMap(({ org, member, choice, origin, status: counts }) => {
     const verb = { approve: 'approved', reject: 'voted against', abstain: 'abstained' }[choice];
-    if (counts === 'void') return `; ${org}/${member} ${verb} with a key or role that is no longer valid`;
-    if (counts === 'replaced') return `; ${org}/${member} had ${verb}, and voted again after this record`;
-    return choice === 'approve' ? [] : `; ${org}/${member} ${verb}`;
+    const passkey = origin === undefined ? '' : ` with a passkey at ${origin}`;
+    if (counts === 'void')
+      return `; ${org}/${member} ${verb}${passkey === '' ? ' with a key or role that is no longer valid' : `${passkey}, but that ballot no longer counts`}`;
+    if (counts === 'replaced') return `; ${org}/${member} had ${verb}${passkey}, and voted again after this record`;
+    return choice === 'approve' && passkey === '' ? [] : `; ${org}/${member} ${verb}${passkey}`;
   });
   const silent = [...new Set(requirements.flatMap(({ requiredOrgs }) => requiredOrgs))].filter(
     (org) => !approvers.some((name) => name.startsWith(`${org}/`)),
@@ -54,6 +57,9 @@ export function approvalText(approval: ProvenApproval): string {
   const consent = silent.length === 0 ? '' : `; ${allOf(silent)} consented as the author, without voting`;
   const seats = (approval.groups ?? []).map((group) => `; for ${groupName(group)}: ${allOf(group.approvedBy)}`);
   const rest = `${seats.join('')}${consent}${remarks.join('')}${covers === null ? '' : COVERS[covers]}${grant === undefined ? '' : grantRemark(grant)}`;
+  const cap = ballots.some(({ passkey }) => passkey)
+    ? `; the cap on approvals from passkeys is ${capOf(requirements)}`
+    : '';
   switch (status) {
     case 'APPROVED':
       return `approved ${by}${rest}`;
@@ -66,6 +72,6 @@ export function approvalText(approval: ProvenApproval): string {
     case 'NOT_APPROVED':
       return `proposal/${proposal} was ${state} on ${asOf}${remarks.join('')}`;
     case 'UNPROVEN':
-      return `${emergency}the proven votes on proposal/${proposal} do not satisfy ${policies}${remarks.join('')}`;
+      return `${emergency}the proven votes on proposal/${proposal} do not satisfy ${policies}${remarks.join('')}${cap}`;
   }
 }

@@ -46,6 +46,9 @@ export interface Verification {
   }[];
   /** Only if a vote has retracted, corrected or annotated the record. */
   readonly amendment?: Amendment;
+  /** Only for a ballot that a passkey signed, with the page on which it did. */
+  readonly passkey?: true;
+  readonly origin?: string;
   /** Only for a file, oldest first. */
   readonly notarised?: readonly Notarised[];
   /** Only for a bundle. */

@@ -14,6 +14,7 @@ import {
 import { checkRulesKnown } from '../../../../src/client/bundle-rules.ts';
 import { configTitle } from '../../../../src/client/config-title.ts';
 import { genesisIn } from '../../../../src/client/invitation.ts';
+import { pageIn } from '../../../../src/client/approvals/passkey-ballot.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { counted } from '../../../../src/codec/english.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
@@ -198,7 +199,10 @@ async function verifyPresence(proven: Proven, record: ProvenRecord, { file }: Bu
   if (payload.kind !== 'notarisation') {
     if (file !== undefined)
       throw usageError(`--file: this record is a ${payload.kind}, which does not refer to a file`);
-    return { outcome: 'MATCH', reason: `${actText(payload)} by ${by}: ${decisionText(record)}` };
+    const origin = pageIn(transaction);
+    const passkey = origin === undefined ? '' : `, with a passkey at ${origin}`;
+    const reason = `${actText(payload)} by ${by}${passkey}: ${decisionText(record)}`;
+    return { outcome: 'MATCH', reason, ...(origin !== undefined && { passkey: true, origin }) };
   }
   const { name, sha256 } = payload.file;
   if (file !== undefined && (await digestOf(file)).sha256 !== sha256)

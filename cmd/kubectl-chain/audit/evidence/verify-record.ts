@@ -1,5 +1,6 @@
 /** `verify --record`: whether a record is in the log, and signed by its author. */
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
+import { pageIn, passkeyIn } from '../../../../src/client/approvals/passkey-ballot.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import { verifyTransaction } from '../../../../src/ledger/index.ts';
@@ -15,12 +16,15 @@ export async function verifyRecord(session: Session, index: number, subject: str
   const record = await recordByIndex(session, index);
   await checkSignature(session, record);
   const { tree } = record;
-  const proven = `is in the log of ${tree.size} entries that a quorum certified at height ${tree.height}`;
+  const origin = pageIn(record.transaction);
+  const passkey = origin === undefined ? '' : `, and was signed with a passkey at ${origin}`;
+  const proven = `is in the log of ${tree.size} entries that a quorum certified at height ${tree.height}${passkey}`;
   // The proof that a record exists never becomes outdated; the proof that the list is complete does.
   return {
     subject,
     outcome: 'VALID',
     record: index,
+    ...(origin !== undefined && { passkey: true, origin }),
     reason: isFresh ? proven : `${proven}; cannot confirm that this is the newest state: ${reason}`,
   };
 }
@@ -31,7 +35,10 @@ async function checkSignature(session: Session, { index, transaction }: Verified
   const [signer, key] =
     'node' in payload
       ? [payload.node as string, await nodeKey(session, payload.node)]
-      : [`${payload.org}/${payload.member}`, await memberKey(session, payload.org, payload.member)];
+      : [
+          `${payload.org}/${payload.member}`,
+          passkeyIn(transaction) ?? (await memberKey(session, payload.org, payload.member)),
+        ];
   if (key === undefined)
     return session.terminal.stderr(
       `note: ${signer} is no longer registered; its signature was checked when it was recorded\n`,

@@ -6,6 +6,7 @@ import type { Validator } from '../../../../src/types/chain.ts';
 import { orgOfNode } from '../../../../src/review/chain/replicas.ts';
 import { jsonText } from '../../core/output/json.ts';
 import { isHousekeeping, NO_SUBJECT, subjectOf } from '../../../../src/review/records/transaction-views.ts';
+import { passkeyApprovers } from '../history/approvals/approvers.ts';
 import type { Row } from '../report/row.ts';
 
 /** The place of a line. `chain`: the first 16 digits of the genesis hash. */
@@ -45,6 +46,7 @@ function accountFields(account: Account = {}): object {
     notes = [],
     retryOf = null,
   } = account;
+  const byPasskey = passkeyApprovers(approvers);
   return {
     basis,
     exception,
@@ -54,6 +56,7 @@ function accountFields(account: Account = {}): object {
     policies,
     notes,
     retryOf,
+    ...(byPasskey.length > 0 && { byPasskey }),
     ...(account.secondPerson !== undefined && { secondPerson: account.secondPerson }),
     ...(account.agreedBy && { agreedBy: account.agreedBy }),
     ...(account.source && { source: account.source }),

@@ -10,7 +10,7 @@ import { isTable, printList, printOne } from '../../core/output/print.ts';
 import { ProposalCache } from '../../../../src/review/records/proposal-cache.ts';
 import { linesAt, parseReference, recordByIndex, type RecordReference } from '../../core/records/record-reference.ts';
 import { amendmentText, describeRecords, type RecordJson } from '../../../../src/review/records/record.ts';
-import { recordView } from '../../core/records/record-view.ts';
+import { recordViewOf } from '../../core/records/record-view.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
@@ -67,8 +67,8 @@ async function auditOne(session: Session, reference: RecordReference, options: A
   const lines = linesAt(asRecorded(await describeRecords(reader, [record], [record], proposals), options), reference);
   const [only] = lines;
   if (log !== undefined) await log.printLines(lines, { records: new Map([[record.index, record]]), proposals });
-  else if (only !== undefined && lines.length === 1) await printOne(terminal, options, recordView, only);
-  else await printList(terminal, options, recordView, lines);
+  else if (only !== undefined && lines.length === 1) await printOne(terminal, options, recordViewOf(lines), only);
+  else await printList(terminal, options, recordViewOf(lines), lines);
   noteAmendments(terminal, lines);
   terminal.stderr(otherCompanyNote(lines));
 }
@@ -98,7 +98,7 @@ async function printTable(
   isFresh: boolean,
 ): ReturnType<Log['print']> {
   const provenComplete = isChained && isFresh && !hasMore && !restsOnReports(options);
-  await printList(session.terminal, options, recordView, lines, { provenComplete, truncated: hasMore });
+  await printList(session.terminal, options, recordViewOf(lines), lines, { provenComplete, truncated: hasMore });
   if (options.findings === true && isTable(options) && options.raw !== true)
     await (await import('./log/finding-rows.ts')).noteOpenFindings(session, query);
   return { count: lines.length, hasMore };
@@ -150,7 +150,7 @@ async function follow(
       if ((await tryRead(() => log.print({ ...next, lines: fresh, hasMore: false }, query, Infinity))) === undefined)
         return;
     } else if (fresh.length > 0)
-      await printList(session.terminal, { ...options, isContinued: true }, recordView, fresh);
+      await printList(session.terminal, { ...options, isContinued: true }, recordViewOf(fresh), fresh);
     session.terminal.stderr(otherCompanyNote(fresh));
     newest = Math.max(newest, next.newest);
   });

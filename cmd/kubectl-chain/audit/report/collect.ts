@@ -22,7 +22,14 @@ import { Observers } from './observers.ts';
 import { HANDLED, judgedGap } from './gate/gap-effects.ts';
 import { openGates, scopePeriods } from './gate/open-gates.ts';
 import { openZoneGaps } from './gate/open-zones.ts';
-import { committeeTerms, ownerTerms, type CommitteeTerm, type OwnerTerm } from './owners.ts';
+import {
+  committeeTerms,
+  ownerTerms,
+  passkeyTerms,
+  type CommitteeTerm,
+  type OwnerTerm,
+  type PasskeyTerm,
+} from './owners.ts';
 import type { Progress } from './progress.ts';
 import { recordingGaps } from './recording-gaps.ts';
 import { EXCEPTIONS, newRow, timeText, type Exception, type Row } from './row.ts';
@@ -69,6 +76,8 @@ export interface Summary extends Counts {
   /** Empty while every voter was in the committee, because none was named. */
   readonly committees: readonly CommitteeTerm[];
   readonly owners: readonly OwnerTerm[];
+  /** Empty if no policy allowed passkeys in the period. */
+  readonly passkeys: readonly PasskeyTerm[];
 }
 
 /** The account of a period, from nodes or from an export. Its rows are on disk, so memory does not grow with their number. */
@@ -220,6 +229,7 @@ export class Report {
       version,
       committees: committeeTerms(configuration, scope),
       owners: ownerTerms(configuration, scope),
+      passkeys: passkeyTerms(configuration, scope),
     };
   }
 

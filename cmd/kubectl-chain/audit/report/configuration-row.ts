@@ -24,9 +24,15 @@ function endOf(change: ConfigChange, timeMs: number): Pick<Row, 'until'> {
   return change.type === 'brake-set' && change.untilMs !== 0 ? { until: timeOf(change.untilMs) } : {};
 }
 
+/** The page is neither a person nor a pipeline: it proposes an invitation for the member who signed the link. */
+function asAskedByInviter(proposal: Proposal, change: ConfigChange): Proposal {
+  if (change.type !== 'member-put' || change.invitation === undefined) return proposal;
+  return { ...proposal, requester: { ...proposal.requester, member: change.invitation.link.by } };
+}
+
 export function rowOf(proposal: Proposal, change: ConfigChange, effect: Effect, voters: Voters): Row {
   const { weakenings = [], notes = [], diff = [] } = effect;
-  const eyes = fourEyesOf(proposal, voters);
+  const eyes = fourEyesOf(asAskedByInviter(proposal, change), voters);
   const own = eyes.selfApprovals;
   const exception = weakenings.length > 0 ? 'weakened' : own.length > 0 ? 'self-approved' : null;
   return newRow('configuration', inForceMs(proposal), {

@@ -4,6 +4,7 @@ import { timeOf } from '../../../../src/client/time-text.ts';
 import { versionActivatedBy } from '../../../../src/client/upgrade-marks.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import type { Person } from '../../../../src/governance/author.ts';
+import { isPage } from '../../../../src/governance/members/passkeys.ts';
 import { parseExemptions } from '../../../../src/governance/policy-parse.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
@@ -29,6 +30,7 @@ import type {
   Validator,
 } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import type { PasskeyLink } from '../../../../src/types/passkey.ts';
 import { FINDING_OBJECTS_MAX } from '../../../../src/schema/limits.ts';
 import { objectKeyOf } from '../history/approvals/bypasses.ts';
 import { ERASURE_WEAKENINGS } from '../../../../src/review/configuration/others/review-erasure.ts';
@@ -163,7 +165,7 @@ export class Configuration implements Voters {
     }
   }
 
-  #putMember({ org, member, replaces }: ChangeOf<'member-put'>, timeMs: number): Effect {
+  #putMember({ org, member, replaces, invitation }: ChangeOf<'member-put'>, timeMs: number): Effect {
     const who = `${org}/${member.name}`;
     const voted = this.#members.put(who, timeMs, member);
     this.#voters.put(who, timeMs, member.roles.includes('member'));
@@ -176,9 +178,21 @@ export class Configuration implements Voters {
     const staff = { teams: this.teams.allAt(timeMs), policies: this.policies.allAt(timeMs) };
     const left = member.roles.includes('member') ? [] : this.#leave(org, member.name, timeMs);
     const { notes = [], ...effects } = memberEffects(who, before, member, staff);
-    const effect = { ...effects, notes: [...notes, ...left], diff: yamlDiff(undefined, member) };
-    // A new colleague weakens nothing, unless he may act alone.
-    return replaces === null && !member.roles.includes('emergency') ? asNotes(effect) : effect;
+    const invited = invitation === undefined ? [] : this.#invite(org, invitation.link, timeMs);
+    const effect = { ...effects, notes: [...notes, ...left, ...invited], diff: yamlDiff(undefined, member) };
+    // A new colleague weakens nothing, unless they may act alone. The page is no colleague.
+    return replaces === null && !member.roles.includes('emergency') && !isPage(member) ? asNotes(effect) : effect;
+  }
+
+  /** The newcomer joins the teams that the link names, without a change of their own. */
+  #invite(org: string, { by, member, teams }: PasskeyLink, timeMs: number): readonly string[] {
+    const who = `${org}/${member}`;
+    for (const team of this.teams.allAt(timeMs).filter(({ name }) => teams.includes(name)))
+      this.teams.put(team.name, timeMs, { ...team, members: [...new Set([...team.members, who])].sort() });
+    return [
+      `the page proposed this for an invitation that ${org}/${by} signed`,
+      ...teams.map((name) => `${who} joins team ${name}`),
+    ];
   }
 
   #leave(org: string, name: string, timeMs: number): readonly string[] {

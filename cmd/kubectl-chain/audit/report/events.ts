@@ -61,6 +61,11 @@ export function eventsIn(
         exception: 'frozen-key',
         object: `the key of ${payload.org}/${payload.who} was frozen`,
       });
+    case 'passkey-remove':
+      return event(isInPeriod(scope, timeMs), {
+        exception: 'frozen-key',
+        object: `the passkey of ${payload.org}/${payload.member} was reported lost`,
+      });
     case 'directory-report':
       return payload.leavers.flatMap((name) =>
         event(isInPeriod(scope, timeMs), {
@@ -107,9 +112,19 @@ export function oppositionOf(
       'this ballot stopped the approval after its first use',
     ),
   ];
+  const passkey = payload.alg === 'passkey';
   // The others may still approve it.
-  const notes = [`${author} ${effects.length > 0 ? 'rejected' : 'voted against'} it`, ...effects];
-  return eventOf(proposal, timeMs, { ...fields, operation: 'REJECT', reason: payload.reason, notes });
+  const notes = [
+    `${author} ${effects.length > 0 ? 'rejected' : 'voted against'} it${passkey ? ' with a passkey' : ''}`,
+    ...effects,
+  ];
+  return eventOf(proposal, timeMs, {
+    ...fields,
+    operation: 'REJECT',
+    reason: payload.reason,
+    notes,
+    ...(passkey && { passkey }),
+  });
 }
 
 const ENDS: Readonly<Record<string, string>> = {

@@ -1,5 +1,6 @@
-/** Who was the committee in the period of a report, and which teams owned its namespaces. */
+/** Who was the committee in the period of a report, which teams owned its namespaces, and where passkeys could vote. */
 import { timeOf } from '../../../../src/client/time-text.ts';
+import { counted } from '../../../../src/codec/english.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import { ownedNamespaces } from '../../../../src/governance/teams/owners.ts';
 import { approversText } from '../../../../src/governance/approvers.ts';
@@ -32,6 +33,13 @@ export interface OwnerTerm extends Term {
   readonly votes: string;
 }
 
+/** Fields may be added, never removed. */
+export interface PasskeyTerm extends Term {
+  readonly policy: string;
+  /** How many approvals of one proposal could come from passkeys. */
+  readonly cap: number;
+}
+
 export function committeeTerms({ committees, votesRequired }: Configuration, scope: Scope): readonly CommitteeTerm[] {
   return committees.seats.names.flatMap((org) =>
     termsOf(scope, [...committees.seats.of(org), ...votesRequired.of(org)], (timeMs) => {
@@ -56,6 +64,23 @@ export function ownerTerms({ policies, teams }: Configuration, scope: Scope): re
     });
   });
 }
+
+export function passkeyTerms({ policies }: Configuration, scope: Scope): readonly PasskeyTerm[] {
+  return policies.names.toSorted().flatMap((policy) =>
+    termsOf(scope, policies.of(policy), (timeMs) => {
+      const spec = policies.at(policy, timeMs)?.spec;
+      const cap = spec?.require.passkeys ?? 0;
+      if (spec === undefined || cap === 0) return undefined;
+      return scope.cluster === null || matchesAnyGlob(spec.clusters, scope.cluster) ? { policy, cap } : undefined;
+    }),
+  );
+}
+
+export const passkeyLines = (summary: Term & { readonly passkeys: readonly PasskeyTerm[] }): readonly string[] =>
+  summary.passkeys.map(
+    (term) =>
+      `passkeys under policy ${term.policy}, ${termText(term, summary)}: at most ${counted(term.cap, 'approval')} of each proposal`,
+  );
 
 /** One term for each stretch of the period in which `stateAt` stays the same. It can change only with one of the `versions`. */
 function termsOf<T extends object>(

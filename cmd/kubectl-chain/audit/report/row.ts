@@ -103,6 +103,8 @@ export interface Row {
   /** For the first use of an approval, who signed or requested the proposal; otherwise the member to whom `appliedBy` was bound then, or else that user. */
   readonly author: string;
   readonly approvers: readonly Approver[];
+  /** Only of a rejection that a passkey signed. An approval has this mark in `approvers`. */
+  readonly passkey?: true;
   /** Only of a governed change: whether two people had agreed to it before it got in. */
   readonly secondPerson?: boolean;
   /** Only if one person approved what no voter had asked for. */
@@ -180,8 +182,8 @@ export function effectText({ effect, exception }: Row): string {
   return `${effect.harmless ? word : 'counts against the report'}: ${effect.why}`;
 }
 
-export const approverText = ({ member, time, voided }: Approver): string =>
-  `${member} (${shortTime(time)}${voided ? ', no longer counts' : ''})`;
+export const approverText = ({ member, time, passkey, voided }: Approver): string =>
+  `${member} (${shortTime(time)}${passkey ? ', with a passkey' : ''}${voided ? ', no longer counts' : ''})`;
 
 export function ratificationText({ ratification, finding }: Row): string {
   if (ratification === null) return '';

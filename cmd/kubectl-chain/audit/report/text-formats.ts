@@ -2,9 +2,10 @@ import { jsonText } from '../../core/output/json.ts';
 import { apiVersion } from '../../core/output/print.ts';
 import { tableLine } from '../../core/output/table.ts';
 import { sourceText } from '../../../../src/review/proposal/source.ts';
+import { passkeyApprovers } from '../history/approvals/approvers.ts';
 import type { Report, Summary } from './collect.ts';
 import { headlineLists } from './headline.ts';
-import { termText } from './owners.ts';
+import { passkeyLines, termText } from './owners.ts';
 import { approverText, effectText, ratificationText, referenceOf, shortTime, type Row } from './row.ts';
 import { inline, multiline } from '../../../../src/text/terminal.ts';
 
@@ -89,7 +90,11 @@ export function* tableLines(report: Report, withHeaders: boolean): Generator<str
     widths = cellsOf(row).map(({ length }, i) => Math.max(widths[i] ?? 0, Math.min(length, COLUMN_WIDTH_MAX)));
     isEmpty = false;
   }
-  const firstLines = [...headlineLists(report.summary).map(wrapped), ...ownerLines(report.summary)];
+  const firstLines = [
+    ...headlineLists(report.summary).map(wrapped),
+    ...ownerLines(report.summary),
+    ...passkeyLines(report.summary).map(inline),
+  ];
   if (withHeaders) yield `${firstLines.join('\n')}\n`;
   if (withHeaders && !isEmpty) yield `\n${tableLine(headers, widths)}`;
   for (const row of report.rows()) yield tableLine(cellsOf(row), widths);
@@ -135,6 +140,7 @@ const CSV: readonly Column[] = [
   ['Agreed by', ({ agreedBy = '' }) => agreedBy],
   ['Team', ({ team = '' }) => textCell(team)],
   ['Step-in', ({ stepIn }) => numberCell(stepIn ?? null)],
+  ['Signed with a passkey', (row) => textCell(row.passkey ? row.author : passkeyApprovers(row.approvers).join(', '))],
 ];
 
 /** RFC 4180. Without the byte order mark, Excel does not read it as UTF-8. */

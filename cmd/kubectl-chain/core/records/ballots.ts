@@ -58,6 +58,7 @@ export class Ballots {
           reason,
           atMs: logged.block.timeMs,
           leaf: record.index as Vote['leaf'],
+          ...(payload.alg === 'passkey' && { passkey: true }),
         });
       }
       read.next = logged.index + 1;

@@ -20,6 +20,8 @@ export interface Approver {
   readonly reason: string;
   /** The ballot no longer counts: its key was frozen, or a vote took the key or the role away. */
   readonly voided: boolean;
+  /** Only if a passkey signed the ballot, on the page for voting. */
+  readonly passkey?: true;
 }
 
 /** When an executed proposal came into force: after its delay or, without one, with its last ballot. */
@@ -33,14 +35,18 @@ export function authorOf({ requester: { user, org, member }, claims }: Proposal)
 }
 
 export function approversOf(proposal: Proposal, votes = proposal.votes): readonly Approver[] {
-  return approvingBallots(proposal, votes).map(({ org, member, atMs, leaf, reason, frozen }) => ({
+  return approvingBallots(proposal, votes).map(({ org, member, atMs, leaf, reason, frozen, passkey }) => ({
     member: `${org}/${member}`,
     time: timeOf(atMs),
     record: leaf,
     reason,
     voided: frozen === true,
+    ...(passkey && { passkey }),
   }));
 }
+
+export const passkeyApprovers = (approvers: readonly Approver[]): readonly string[] =>
+  approvers.filter(({ passkey }) => passkey).map(({ member }) => member);
 
 /** A proposal that a refusal opened has no reason of its own, but its approvers may have given one. */
 export function reasonOf(proposal: Proposal, votes = proposal.votes): string {

@@ -147,7 +147,12 @@ export class ApprovalWords {
   }
 
   #names(approvers: readonly Approver[]): string {
-    return approvers.map(({ member, voided }) => `${this.person(member)}${voided ? ' [voided]' : ''}`).join(', ');
+    return approvers
+      .map(
+        ({ member, passkey, voided }) =>
+          `${this.person(member)}${passkey ? ' [passkey]' : ''}${voided ? ' [voided]' : ''}`,
+      )
+      .join(', ');
   }
 }
 

@@ -78,9 +78,9 @@ async function contentOf(
 }
 
 /** A record that changes no object of a cluster, such as a ballot. */
-function eventWords({ type, operation, proposal: id }: RecordJson, { proposals }: Sources): string {
+function eventWords({ type, operation, proposal: id, passkey }: RecordJson, { proposals }: Sources): string {
   const proposal = type === 'proposal' && id !== null ? proposals.get(id) : undefined;
-  if (proposal === undefined) return operation.toLowerCase();
+  if (proposal === undefined) return `${operation.toLowerCase()}${passkey ? ' [passkey]' : ''}`;
   const { title, config, changeCount, electors } = proposal;
   const first = config[0] === undefined ? title : configTitle(config[0], configNaming(electors, config));
   return `propose ${someOf([first], 1, changeCount + config.length)}`;

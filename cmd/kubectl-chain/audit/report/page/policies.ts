@@ -5,6 +5,7 @@ import { organisationsOf } from '../../../../../src/governance/replicas.ts';
 import type { Trait } from '../../../../../src/types/change.ts';
 import { when } from '../../../../../src/review/configuration/change-review.ts';
 import { anyCompanyLines, deployerLines, placedDeployers } from '../../../../../src/review/coverage/deployers.ts';
+import { passkeyLines } from '../owners.ts';
 import { shortTime } from '../row.ts';
 import type { Report } from '../collect.ts';
 import type { VotedPolicy } from '../configuration.ts';
@@ -61,7 +62,15 @@ export function policySection({ summary, scope, decisions: { configuration } }: 
       : markup`<p>These policies were in force at the end of the period. Changes that no policy covers need no approval, and neither does the routine work of Kubernetes itself. A * stands for any text.</p>
         ${table('policies', ['Policy', 'Covers', 'Requires', 'Exemptions'], rows)}
         ${voters.length !== 1 && markup`<p class="quiet">An organisation's approval takes ${voters.join(', ')}.</p>`}`;
-  return markup`<section id="policies"><h2>Policies in force</h2>${content}${repairs}</section>`;
+  return markup`<section id="policies"><h2>Policies in force</h2>${content}${repairs}${passkeyPart(summary)}</section>`;
+}
+
+function passkeyPart(summary: Report['summary']): Content {
+  const lines = passkeyLines(summary).map((line) => `${capitalised(line)}.`);
+  if (lines.length === 0) return [];
+  return markup`<h3>Passkeys</h3>
+    <p>Members could vote on a web page with a passkey, such as that of a telephone. A passkey cannot show what it signs, so whoever controlled that page could have turned a member's touch into a vote on another proposal. The chain therefore limits these votes, and the full list marks each of them.</p>
+    ${divisions(lines)}`;
 }
 
 /** Those in `exclude` have their sentence already. */
@@ -84,7 +93,7 @@ function approversOf({ require }: PolicySpec, teams: readonly Team[], isSole: bo
 }
 
 function demandsOf({ require, binding }: PolicySpec, voters: readonly string[]): readonly string[] {
-  const { approvals, requiredOrgs, veto, excludeAuthor, signedAuthor } = require;
+  const { approvals, requiredOrgs, veto, excludeAuthor, signedAuthor, passkeys = 0 } = require;
   return [
     ...when(
       approvals > 0,
@@ -99,6 +108,7 @@ function demandsOf({ require, binding }: PolicySpec, voters: readonly string[]):
     ),
     ...when(veto.length > 0, `May veto: ${veto.join(', ')}.`),
     ...when(signedAuthor === true, 'The author must sign.'),
+    ...when(passkeys > 0, `At most ${amount(passkeys, 'approval')} may come from a passkey.`),
     ...when(require.reason !== undefined, `The reason must match ${require.reason}.`),
     ...when(binding === 'result', 'A repetition or rollback may get in without a new vote.'),
   ];
