@@ -12,7 +12,7 @@ function textOf(committee: Committee, required: readonly object[], ballots: read
   const orgs = Object.entries(committee).map(([name, [votesRequired, ...people]]) => ({
     name,
     votesRequired,
-    members: people.map((person) => ({ name: person, roles: ['member'], frozen: person === 'frozen' })),
+    members: people.map((person) => ({ name: person, key: '', roles: ['member'], frozen: person === 'frozen' })),
   })) as unknown as Organisation[];
   const author = { org: 'acme', member: 'alice' };
   const proposal = {
