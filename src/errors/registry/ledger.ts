@@ -21,7 +21,7 @@ export const ledgerErrors = {
   LEDGER_ALGORITHM: entry<{ what: string; algorithm: string }>(
     400,
     (p) => `unknown signature algorithm ${p.algorithm} in ${p.what}`,
-    'Sign with ed25519, or as a member with sshsig; this format supports no other algorithm.',
+    'Sign with ed25519, or as a member with sshsig or passkey; this format supports no other algorithm.',
   ),
   LEDGER_NOT_CANONICAL: entry<{ what: string }>(
     400,
@@ -43,7 +43,7 @@ export const ledgerErrors = {
   LEDGER_TX_SIGNATURE_FORM: entry<{ field: string }>(
     400,
     (p) => `the field ${p.field} of the signature is malformed`,
-    'Set keyid to the SHA-256 of the raw public key in lowercase hexadecimal, and sig to the 64 bytes of the Ed25519 signature, or to the SSHSIG if alg is sshsig.',
+    'Set keyid to the SHA-256 of the raw public key in lowercase hexadecimal, and sig to the 64 bytes of the Ed25519 signature, or to the SSHSIG if alg is sshsig or passkey.',
   ),
   LEDGER_TX_KIND: entry<{ payloadType: string; kind: string }>(
     400,

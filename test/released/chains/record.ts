@@ -15,6 +15,7 @@ import { METERING } from './scenes/metering.ts';
 import { OTHER_COMPANY } from './scenes/other-company.ts';
 import { OVERSIGHT } from './scenes/oversight.ts';
 import { OWNERS } from './scenes/owners.ts';
+import { PASSKEYS } from './scenes/passkeys.ts';
 import { companyWithReplicas } from './scenes/replicas.ts';
 import { SAMPLES } from './scenes/samples.ts';
 import { STORE } from './scenes/store.ts';
@@ -83,7 +84,7 @@ function newest(): Recorder {
   chain.must(chain.app.epoch(), null);
   const params = chain.app.params();
   chain.decide({ type: 'params-put', params: { ...params, receipts: true }, replaces: versionOf(params) });
-  playAll(chain, [...SCENES, ...OWNERS], 401 * DAY_MS);
+  playAll(chain, [...SCENES, ...OWNERS, ...PASSKEYS], 401 * DAY_MS);
   return chain;
 }
 

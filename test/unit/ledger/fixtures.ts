@@ -15,6 +15,7 @@ import type {
 import type { ChangeAttributes } from '../../../src/types/change.ts';
 import type { MutationPayload } from '../../../src/modules/admission/types.ts';
 import type { Payload } from '../../../src/types/transaction.ts';
+import { passkeySigner } from '../crypto/passkey-signer.ts';
 
 /** Cryptography of Node.js itself, so that these tests depend only on the ledger. */
 export const sha256: Sha256 = (...parts) => {
@@ -349,6 +350,16 @@ export const payloads: readonly Payload[] = [
   },
   { ...base, kind: 'key-freeze', ...person, who: 'bob', key: hashOf('key') as string as PublicKeyHex },
   { ...base, kind: 'directory-report', ...person, listed: 40, leavers: ['bob'] },
+  {
+    ...base,
+    kind: 'passkey-offer',
+    ...person,
+    key: passkeySigner('bob', 'https://vote.example').publicKey,
+    link: { by: 'bob', member: 'bob', teams: [], notAfterMs: 1, signature: Buffer.alloc(64, 3).toString('base64') },
+    proof: Buffer.alloc(500, 3).toString('base64'),
+  },
+  { ...base, kind: 'passkey-add', ...person, key: passkeySigner('bob', 'https://vote.example').publicKey },
+  { ...base, kind: 'passkey-remove', ...person },
   {
     ...base,
     kind: 'notarisation',

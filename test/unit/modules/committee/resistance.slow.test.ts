@@ -13,6 +13,7 @@ import { changeOf, CLUSTER, hashOf, signerOf, type TestChain } from '../../state
 import { ALPHA, company, decideBy, newcomer, newestProposal, signers } from './company.ts';
 import { freeze, memberOf, newKey, removal, rotate, verdict, votesRequired, withRoles } from './member-keys.ts';
 import { team } from './teams.ts';
+import { Page } from './passkeys/page.ts';
 
 const HOUR_MS = 3_600_000;
 const CAT = { org: ALPHA, member: 'cat' };
@@ -45,6 +46,7 @@ function adversary(chain: TestChain) {
       n >> 2,
     );
   };
+  const page = new Page(chain);
   return {
     'key-freeze': (n: number) => {
       const who = pick(membersOf(chain), n);
@@ -81,6 +83,9 @@ function adversary(chain: TestChain) {
     },
     'directory-report': (n: number) =>
       sign({ kind: 'directory-report', ...CAT, listed: next(), leavers: [pick(membersOf(chain), n)] }),
+    'passkey-offer': () => page.offer(page.link('cat'), undefined, 'cat'),
+    'passkey-add': () => page.confirm('cat'),
+    'passkey-remove': () => page.lose('cat'),
     notarisation: () => sign({ kind: 'notarisation', ...CAT, file: { name: 'a', sha256: hashOf(nonce()), size: 1 } }),
     dispute: () => sign({ kind: 'dispute', ...CAT, cluster: CLUSTER, period: '2025-10', line: next(), reason: 'no' }),
   };
