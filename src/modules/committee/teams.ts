@@ -44,7 +44,7 @@ export function joinTeam(x: Execution, name: string, id: string): void {
   if (team === undefined) throw invalidConfig('member-put', `there is no team ${name}`);
   const members = [...new Set([...team.members, id])].sort();
   if (members.length > TEAM_MEMBERS_MAX) throw invalidConfig('member-put', `team ${name} is full`);
-  putTeam(x, { type: 'team-put', name, members, replaces: versionAt(x, team) });
+  putTeam(x, { type: 'team-put', name, members, replaces: versionAt(x, team) ?? null });
 }
 
 export function deleteTeam(x: Execution, { type, name, replaces }: ConfigChanges['team-delete']): void {
