@@ -25,7 +25,7 @@ test('every signature has one encoding, whether the device gave it a high s or a
 
 test('no byte of a signature can be changed, added or dropped', () => {
   const valid = phone.sign(message);
-  const changed = [...valid.keys()].map((at) => valid.map((byte, i) => (i === at ? byte ^ (1 << at % 8) : byte)));
+  const changed = [...valid.keys()].map((at) => valid.map((byte, i) => (i === at ? byte ^ (1 << (at % 8)) : byte)));
   const all = [...changed, valid.subarray(0, -1), concatBytes(valid, Uint8Array.of(0))];
   expect(all.filter((one) => verifyPasskey(phone.publicKey, message, one))).toEqual([]);
   expect(verifyPasskey(phone.publicKey, utf8Encode('another ballot'), valid)).toBe(false);
@@ -46,7 +46,9 @@ test('a passkey is no terminal key, and no terminal key is a passkey', () => {
   expect([isPasskey(phone.publicKey), sshKeyOf(phone.publicKey)]).toEqual([true, undefined]);
   expect(verifySshsig(phone.publicKey, message, phone.sign(message))).toBe(false);
   const application = `ssh:${'x'.repeat(120)}`;
-  const keys = ([FIDO_ED25519, FIDO_P256, P256] as const).map((type) => sshSigner(type, 'ann', { application }).publicKey);
+  const keys = ([FIDO_ED25519, FIDO_P256, P256] as const).map(
+    (type) => sshSigner(type, 'ann', { application }).publicKey,
+  );
   expect(keys.filter((key) => isPasskey(key) || passkeyOf(key) !== undefined)).toEqual([]);
 });
 

@@ -51,7 +51,9 @@ describe('P1: a page that gets every touch it wants', () => {
     const { chain, page } = withPage(2, ['ann', 'ian']);
     chain.configure('alpha', [newcomer('eve')]);
     expect(page.vote(newestProposal(chain), 'ann')).toBe(REFUSED);
-    const added = [{ users: ['system:serviceaccount:pay:eve'], credentials: ['token'], rights: ['objects'], namespaces: ['pay'] }];
+    const added = [
+      { users: ['system:serviceaccount:pay:eve'], credentials: ['token'], rights: ['objects'], namespaces: ['pay'] },
+    ];
     expect(chain.configure('alpha', [{ type: 'exemption-put', policy: 'pay', added, removed: [] }], 'joy')).toBe(DONE);
     expect(page.vote(newestProposal(chain), 'ian')).toBe(REFUSED);
   });
