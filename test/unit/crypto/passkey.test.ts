@@ -59,11 +59,11 @@ test('the address of a page is spelled as a browser spells an origin that can ha
   expect([...good, ...spelling, ...unusable].filter(isPageOrigin)).toEqual(good);
 });
 
-test('no bytes make a reader throw', () => {
+test('no bytes make a reader throw', async () => {
   const key = passkeyOf(phone.publicKey) as SshKey;
   const [valid, answer] = [phone.sign(message), phone.answer(message)];
   const parts = fc.constantFrom('authenticatorData', 'clientData', 'signature');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array(), fc.nat(valid.length - 1), parts, (bytes, at, part) => {
       const cut = concatBytes(valid.subarray(0, at), bytes);
       expect(decodeAssertion(key, cut) === undefined || cut.length === valid.length).toBe(true);

@@ -34,7 +34,8 @@ describe('a member adds a passkey', () => {
   test("that has made a trial signature for this page, and is nobody else's", () => {
     const { page } = withPage(1, ['ian']);
     expect(page.enrol('joy', phoneOf('joy', 'https://other.example'))).toBe(BAD_LINK);
-    expect(page.enrol('joy', { ...phoneOf('eve'), publicKey: phoneOf('joy').publicKey })).toBe(BAD_LINK);
+    const replayed = phoneOf('joy').sign(Uint8Array.of(1));
+    expect(page.enrol('joy', { ...phoneOf('joy'), sign: () => replayed })).toBe(BAD_LINK);
     expect(page.enrol('joy', phoneOf('ian'))).toBe(BAD_LINK);
     expect(page.enrol('ci')).toBe('GOVERNANCE_ROLE');
   });
