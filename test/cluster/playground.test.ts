@@ -25,6 +25,7 @@ interface Env {
   }[];
   readonly members: readonly { readonly name: string; readonly keyFile: string; readonly passphraseFile: string }[];
   readonly controlPlane: readonly { readonly pid: number }[];
+  readonly page?: { readonly url: string; readonly pid: number };
 }
 
 function playground(...args: string[]): Promise<CommandResult> {
@@ -131,6 +132,23 @@ test.for([
   },
 );
 
+test(
+  '--page starts a page for which the members have voted, and it ends and continues with the playground',
+  { timeout: TIMEOUT_MS },
+  async () => {
+    const health = async (): Promise<unknown> => (await fetch(`${env().page?.url}/healthz`)).json();
+    expect(await playground('up', '--dir', dir, '--company', '--page')).toMatchObject({ code: 0 });
+    const { url, pid = -1 } = env().page ?? {};
+    expect(url).toMatch(/^http:\/\/localhost:\d+$/);
+    expect(await health()).toMatchObject({ state: 'ready' });
+
+    expect((await playground('down', '--dir', dir)).code).toBe(0);
+    expect(runs(pid)).toBe(false);
+    expect(await playground('up', '--dir', dir)).toMatchObject({ code: 0 });
+    expect([env().page?.url, await health()]).toMatchObject([url, { state: 'ready' }]);
+  },
+);
+
 test('invalid options are reported, and nothing starts', { timeout: TIMEOUT_MS }, async () => {
   const elsewhere = join(root, 'never');
   const wrong: readonly (readonly [readonly string[], RegExp])[] = [
@@ -140,6 +158,7 @@ test('invalid options are reported, and nothing starts', { timeout: TIMEOUT_MS }
     [['up', '--dir', elsewhere, '--control-plane', 'all'], /--control-plane must be one of api, full/],
     [['up', '--dir', elsewhere, '--engine', 'raft'], /--engine must be one of embedded, cometbft/],
     [['up', '--dir', elsewhere, '--company', '--orgs', '4'], /--company cannot be combined with --orgs/],
+    [['up', '--dir', elsewhere, '--page'], /--page needs --company/],
     [['up'], /missing flag: --dir/],
     [['fly', '--dir', elsewhere], /unknown command "fly"/],
   ];

@@ -44,6 +44,14 @@ export function writeEnv(layout: PlaygroundLayout, cluster: Cluster, state: Play
       org,
       url: hookUrl({ ...state.hooks.find(({ orgs }) => orgs.includes(org)), port: ports.webhook }),
     })),
+    ...(state.page && {
+      page: {
+        url: state.page.url,
+        pid: state.page.process?.pid ?? -1,
+        configFile: layout.page.config,
+        logFile: state.page.logFile,
+      },
+    }),
     etcd: cluster.etcd,
     ...(storeOf(state) === 'chain' && {
       storeEndpoints: state.nodes.map((node) => ({ org: node.org, ...storeAddress(layout, node) })),

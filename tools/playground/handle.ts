@@ -308,8 +308,8 @@ export async function markReady({ layout, cluster }: Playground): Promise<void> 
 /** Only known processes, each identified by its pid and start time. */
 export async function stopEverything(layout: PlaygroundLayout, cluster: Cluster | undefined): Promise<void> {
   if (hasState(layout)) {
-    const { nodes, hooks } = readState(layout);
-    const programs = [...nodes, ...hooks].flatMap(({ process }) => process ?? []);
+    const { nodes, hooks, page } = readState(layout);
+    const programs = [...nodes, ...hooks, page].flatMap((program) => program?.process ?? []);
     await Promise.all(programs.map((process) => endWithChildren(process, () => terminate(process, STOP_GRACE_MS))));
   }
   await cluster?.stop();

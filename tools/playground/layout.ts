@@ -31,6 +31,13 @@ export function playgroundLayout(dir: string) {
     /** Authorities of the webhooks of all nodes: the API server accepts any of them. */
     webhookCaFile: join(dir, 'hooks', 'ca.pem'),
     hooksDir: join(dir, 'hooks'),
+    page: {
+      dir: join(dir, 'page'),
+      key: join(dir, 'page', 'page.pem'),
+      descriptor: join(dir, 'page', 'page.descriptor.json'),
+      config: join(dir, 'page', 'page.yaml'),
+      log: join(dir, 'page', 'page.log'),
+    },
     orgsDir: join(dir, 'orgs'),
     /** Only for its own organisation; others get `descriptor.json`. */
     org: (org: string) => {

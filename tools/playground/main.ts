@@ -12,6 +12,7 @@ import { CONTROL_PLANES, ENGINES, isRunning, STORES, type ControlPlane } from '.
 const USAGE = `usage: npm run playground -- COMMAND --dir D
   up      --company [--control-plane api|full]   start what \`kubectl chain init\` installs: three members, one node, shop governed
           [--replicas 1|4|7]   run the node as replicas, behind one address for the webhook and one for the API
+          [--page]   also start the page on which members vote with a passkey
   up      [--orgs 4] [--control-plane api|full] [--profile witnessed|single]   start several organisations, with a node each
           [--store etcd|chain] [--import FILE]   chain: no etcd, the API server uses node 0; FILE: from \`chain-node store import\`
           [--engine embedded|cometbft]   cometbft: the members vote for the move, and each node runs one
@@ -33,6 +34,7 @@ const OPTIONS = {
   node: { type: 'string' },
   company: { type: 'boolean' },
   replicas: { type: 'string' },
+  page: { type: 'boolean' },
   orgs: { type: 'string' },
   profile: { type: 'string' },
   'control-plane': { type: 'string' },
@@ -73,6 +75,7 @@ async function up(dir: string, values: Values): Promise<void> {
     );
   const replicas = oneOf('replicas', values.replicas, REPLICA_COUNTS.map(String));
   if (replicas !== undefined && values.company !== true) throw new UsageError('--replicas needs --company');
+  if (values.page === true && values.company !== true) throw new UsageError('--page needs --company');
   const profile = oneOf<Profile>('profile', values.profile, PROFILES);
   const controlPlane = oneOf<ControlPlane>('control-plane', values['control-plane'], CONTROL_PLANES);
   const store = oneOf('store', values.store, STORES);
@@ -98,6 +101,7 @@ async function up(dir: string, values: Values): Promise<void> {
     cluster: { mayDownload: values.download === true || findOnPath('go') === undefined },
     signal: interrupted.signal,
     ...(values.company === true ? { company: {} } : {}),
+    page: values.page === true,
     ...(replicas === undefined ? {} : { replicas: Number(replicas) }),
     ...(values.orgs === undefined ? {} : { orgs: wholeNumber('orgs', values.orgs, EMBEDDED_VALIDATORS_MAX) }),
     ...(values['secret-paths'] === true ? { secretPaths: true } : {}),
@@ -125,13 +129,19 @@ async function up(dir: string, values: Values): Promise<void> {
     throw error;
   });
   onProgress('ready');
-  const { layout, cluster } = playground;
+  const { layout, cluster, state } = playground;
+  const aboutPage = [
+    `# the voting page is at ${state.page?.url}. To allow passkeys in shop, and to add Bob's:`,
+    '#   kubectl chain propose govern shop --passkeys 1 --context alice --key alice   # then approve it as alice and bob',
+    '#   kubectl chain keys passkey --context bob --key bob',
+  ];
   process.stdout.write(
     [
       `export PATH=${layout.binDir}:$PATH`,
       `export KUBECONFIG=${cluster.kubeconfig}`,
       `export KUBECTL_CHAIN_HOME=${layout.chainHome}`,
       `export KUBECTL_CHAIN_PASSPHRASE_FILE=${layout.passphraseFile}`,
+      ...(state.page === undefined ? [] : aboutPage),
       `# everything else is in ${layout.envFile}`,
       '',
     ].join('\n'),
@@ -152,8 +162,9 @@ async function status(dir: string): Promise<void> {
     running: isRunning(hook),
   }));
   const controlPlane = cluster.processes.map(({ name, pid, running }) => ({ name, pid, running }));
-  const running = [...nodes, ...hooks, ...controlPlane].every((program) => program.running);
-  process.stdout.write(`${JSON.stringify({ ready: state.ready, running, nodes, hooks, controlPlane })}\n`);
+  const page = state.page && { pid: state.page.process?.pid ?? -1, running: isRunning(state.page) };
+  const running = [...nodes, ...hooks, ...controlPlane, ...(page ? [page] : [])].every((program) => program.running);
+  process.stdout.write(`${JSON.stringify({ ready: state.ready, running, nodes, hooks, page, controlPlane })}\n`);
   if (!running) process.exitCode = 1;
 }
 

@@ -14,6 +14,8 @@ export interface PlaygroundOptions {
   readonly company?: InitFlags;
   /** Runs the company's node as this many replicas, behind stand-ins for their Services. With 1, it can grow later. Default: one node behind a failover. */
   readonly replicas?: number;
+  /** True: the company also runs its voting page, for which the members have voted. Default: false. */
+  readonly page?: boolean;
   /** Their number, or who they are, sorted by name. Default: 4. */
   readonly orgs?: number | readonly Organisation[];
   /** Default: witnessed if there are at least four organisations. */
@@ -76,6 +78,7 @@ export type CompanyOptions = Pick<
   | 'dir'
   | 'company'
   | 'replicas'
+  | 'page'
   | 'controlPlane'
   | 'cluster'
   | 'beforeInstall'

@@ -5,6 +5,7 @@ import { withLock } from '../control-plane/lock.ts';
 import { waitUntilDeployed } from './full-control-plane.ts';
 import { waitUntilHooked } from './hooks.ts';
 import { playgroundLayout, type PlaygroundLayout } from './layout.ts';
+import { startPage } from './page.ts';
 import { linkPrograms, readCredential, writeLaunchers } from './plugin.ts';
 import { PortReservation } from './ports.ts';
 import { engineOf, hasState, isRunning, readState, storeOf, type PlaygroundState } from './state.ts';
@@ -32,7 +33,7 @@ const ATTEMPTS_MAX = 3;
 export function startPlayground(options: PlaygroundOptions): Promise<Playground> {
   const layout = playgroundLayout(resolve(options.dir));
   // Two that start in the same directory would delete files of each other.
-  return withLock(layout.startLockFile, () => start(layout, options));
+  return withLock(layout.startLockFile, async () => withPage(await start(layout, options), options));
 }
 
 /**
@@ -57,7 +58,7 @@ export async function startNodesFirst(
 async function start(layout: PlaygroundLayout, options: PlaygroundOptions): Promise<Playground> {
   const state = hasState(layout) ? readState(layout) : undefined;
   const cluster = await attachCluster(layout.clusterDir).catch(() => undefined);
-  const programs = [...(state?.nodes ?? []), ...(state?.hooks ?? [])];
+  const programs = [...(state?.nodes ?? []), ...(state?.hooks ?? []), state?.page];
   if (programs.some(isRunning) || cluster?.processes.some(({ running }) => running)) {
     throw new Error(`a playground is already running in ${layout.dir}; to stop it: down --dir ${layout.dir}`);
   }
@@ -72,6 +73,19 @@ async function start(layout: PlaygroundLayout, options: PlaygroundOptions): Prom
       if (!isTaken || attempt === ATTEMPTS_MAX) throw error;
       options.onProgress?.('another process uses one of the ports; starting again with other ports');
     }
+  }
+}
+
+async function withPage(playground: Playground, options: PlaygroundOptions): Promise<Playground> {
+  if (options.page !== true && playground.state.page === undefined) return playground;
+  try {
+    options.signal?.throwIfAborted();
+    options.onProgress?.('starting the voting page');
+    await startPage(playground);
+    return playground;
+  } catch (error) {
+    await playground.stop();
+    throw error;
   }
 }
 

@@ -38,6 +38,10 @@ export interface HookState extends ProgramState, HookGroup {
   readonly only?: readonly number[];
 }
 
+export interface PageState extends ProgramState {
+  readonly url: string;
+}
+
 export const CONTROL_PLANES = ['api', 'full'] as const;
 export type ControlPlane = (typeof CONTROL_PLANES)[number];
 
@@ -64,6 +68,8 @@ export interface PlaygroundState {
   readonly apiPort?: number;
   readonly nodes: readonly NodeState[];
   readonly hooks: readonly HookState[];
+  /** The voting page, once the members have voted for it. */
+  readonly page?: PageState;
 }
 
 export function hasState(layout: PlaygroundLayout): boolean {
