@@ -26,8 +26,8 @@ const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base6
 export class PasskeyCompany extends Audited {
   #exports = 0;
 
-  constructor() {
-    super(...gated(company(PEOPLE, { policies: [{ name: 'shop', spec: shopPolicy(1) }] }).genesis));
+  constructor(votesRequired = 2) {
+    super(...gated(company(PEOPLE, { votesRequired, policies: [{ name: 'shop', spec: shopPolicy(1) }] }).genesis));
     const page = { name: 'page', key: signerOf('page of alpha').publicKey, roles: ['page'], url: PAGE } as const;
     this.decide({ type: 'member-put', org: ALPHA, member: page, replaces: null });
   }

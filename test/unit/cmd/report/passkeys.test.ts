@@ -36,6 +36,25 @@ test('audit marks the ballot of a passkey on a terminal, in a pipe and in JSON',
   expect(JSON.parse(await printed('audit', `${ballot + 2}`, '-o=json'))).not.toHaveProperty('passkey');
 });
 
+test('the feed marks the ballot of a passkey, and names its member on the change', async () => {
+  const { ballot, record, printed } = voted();
+  const lines = (await printed('feed'))
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line) as { index: number });
+  expect(lines.filter(({ index }) => index === ballot || index === record)).toMatchObject([
+    { passkey: true },
+    { approvers: ['alpha/bob', 'alpha/cat'], byPasskey: ['alpha/bob'] },
+  ]);
+});
+
+test('an invitation that only its inviter approved is self-approved, because the page is nobody', async () => {
+  const acme = new PasskeyCompany(1);
+  acme.invite('eve', []);
+  const row = (await acme.report()).rows.find(({ author }) => author === 'alpha/page');
+  expect([row?.exception, row?.agreedBy]).toEqual(['self-approved', undefined]);
+});
+
 test('every form of the report marks approvals and rejections of passkeys, and --verify notices a removed mark', async () => {
   const { acme, record, rejection, printed } = voted();
   const { rows } = await acme.report();
