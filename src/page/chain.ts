@@ -11,6 +11,7 @@ import { pageOf } from '../governance/members/passkeys.ts';
 import { signTransaction } from '../ledger/index.ts';
 import type { Signer } from '../ports/crypto.ts';
 import { readDocument } from '../review/chain/state-documents.ts';
+import { loadProposals, proposalIds, type LoadedProposal } from '../review/proposal/proposal.ts';
 import type { Organisation } from '../types/chain.ts';
 import type { Payload, TxResult } from '../types/transaction.ts';
 import { readerOf, type Connection } from './connection.ts';
@@ -40,6 +41,7 @@ export class PageChain {
   #known: Registration | undefined;
   #running: Promise<unknown> = Promise.resolve();
   #next: Promise<Registration> | undefined;
+  #live: { readonly height: number | undefined; readonly proposals: Promise<readonly LoadedProposal[]> } | undefined;
 
   constructor(connection: Connection, log: Logger) {
     this.connection = connection;
@@ -73,6 +75,16 @@ export class PageChain {
       return read;
     });
     return this.#next;
+  }
+
+  /** Without their contents, so they are the same for every member. Each open list asks for them again and again, so they are read once a block. */
+  liveProposals(): Promise<readonly LoadedProposal[]> {
+    const height = this.lastSeen.get()?.height;
+    if (this.#live !== undefined && this.#live.height === height) return this.#live.proposals;
+    const proposals = proposalIds(this.reader).then(({ live }) => loadProposals(this.reader, live, false));
+    proposals.catch(() => (this.#live = undefined));
+    this.#live = { height, proposals };
+    return proposals;
   }
 
   /** Keeps `known` and `state` up to date. */

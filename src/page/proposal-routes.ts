@@ -1,11 +1,11 @@
 import type { FastifyInstance } from 'fastify';
 import { configNaming, configSentence } from '../client/config-title.ts';
-import type { ChainReader } from '../client/reader.ts';
 import { nameAmong } from '../client/sentences/naming.ts';
 import { passkeyRefusal } from '../governance/members/passkeys.ts';
 import { describeProposal } from '../review/proposal/proposal-json.ts';
-import { awaitsVoteOf, loadProposal, loadProposals, proposalIds } from '../review/proposal/proposal.ts';
+import { awaitsVoteOf, loadProposal } from '../review/proposal/proposal.ts';
 import { say } from '../text/sentence.ts';
+import type { PageChain } from './chain.ts';
 import type { Parts } from './parts.ts';
 import { proposalIn } from './requests.ts';
 import type { Visitor } from './sessions.ts';
@@ -18,12 +18,12 @@ export function proposalRoutes(app: FastifyInstance, { chain, sessions, reviews,
 
   app.get('/', { config: { isScreen: true } }, async (request, reply) => {
     const visitor = await sessions.visitor(request, reply);
-    const waiting = await waitingFor(reader, visitor);
+    const waiting = await waitingFor(chain, visitor);
     return show(reply, { kind: 'waiting', waiting, version: versionOf(waiting) });
   });
 
   app.get('/version', async (request, reply) => ({
-    version: versionOf(await waitingFor(reader, await sessions.visitor(request, reply))),
+    version: versionOf(await waitingFor(chain, await sessions.visitor(request, reply))),
   }));
 
   app.get('/proposals/:id', { config: { isScreen: true } }, async (request, reply) => {
@@ -35,7 +35,7 @@ export function proposalRoutes(app: FastifyInstance, { chain, sessions, reviews,
     const choice = voteOf(loaded.proposal, { org: page.org.name, member })?.choice;
     if ('voted' in query && (choice === 'approve' || choice === 'reject')) {
       const { state, progress, release } = describeProposal(loaded);
-      const waiting = await waitingFor(reader, visitor);
+      const waiting = await waitingFor(chain, visitor);
       const nextInRelease = waiting.find((one) => release.includes(one.id))?.id;
       return show(reply, { kind: 'result', id, choice, state, progress, waiting, nextInRelease });
     }
@@ -51,9 +51,9 @@ export function proposalRoutes(app: FastifyInstance, { chain, sessions, reviews,
 }
 
 /** Oldest first. It reads no contents. */
-async function waitingFor(reader: ChainReader, { member, page }: Visitor): Promise<readonly Waiting[]> {
+async function waitingFor(chain: PageChain, { member, page }: Visitor): Promise<readonly Waiting[]> {
   const person = { org: page.org.name, member };
-  const live = await loadProposals(reader, (await proposalIds(reader)).live, false);
+  const live = await chain.liveProposals();
   return live
     .filter(({ proposal }) => awaitsVoteOf(proposal, person))
     .map((loaded) => {

@@ -194,6 +194,18 @@ describe('ballots', () => {
     expect(await votesOn(id)).toMatchObject([{ member: 'bob', choice: 'reject', reason }]);
   });
 
+  test('no ballot is signed for terms that another change has replaced, and the list follows too', async () => {
+    const before = (await carol.get('/version')).json['version'];
+    const id = await company.refusedChange('first-part', 'hello', 'helm');
+    expect((await carol.get('/version')).json['version']).not.toBe(before);
+    const review = await carol.get(`/proposals/${id}`);
+    const rejection = carol.touch(await carol.challenge(id, 'reject', 'too early', review));
+    expect(await company.refusedChange('second-part', 'hello', 'helm')).toBe(id);
+    expect(await carol.post(`/proposals/${id}/ballot`, rejection)).toMatchObject(STALE);
+    for (const choice of ['approve', 'reject'])
+      expect(await carol.challenge(id, choice, 'too early', review)).toMatchObject(STALE);
+  });
+
   test('a cookie never votes, nor does a signature that is altered, for a login, or for another host', async () => {
     const challenge = await bob.challenge(open);
     const { ticket, assertion } = bob.touch(challenge);
@@ -309,10 +321,10 @@ describe('load', () => {
     expect(await carol.get('/version')).toMatchObject(OK);
   });
 
-  test('a review that hangs, and all who wait for it, delay no other proposal', async () => {
+  test('a review that hangs delays no other proposal, and is ended so that the next reader gets a thread', async () => {
     const large = await company.refusedChange(
       'large',
-      Array.from({ length: 40_000 }, (_, i) => `line ${i}`).join('\n'),
+      Array.from({ length: 10_000 }, (_, i) => `line ${i}`).join('\n'),
     );
     await company.startPage();
     await company.pageIs('ready');
@@ -320,13 +332,15 @@ describe('load', () => {
     await Promise.all([bob, carol, dave].flatMap(({ get }) => [get('/version'), get(`/proposals/${open}/version`)]));
     const { promise, resolve } = Promise.withResolvers<void>();
     company.holdNext = promise;
+    onTestFinished(() => resolve());
     let answered = 0;
     const waiting = [bob, dave].map(({ get }) => get(`/proposals/${large}?full`).finally(() => (answered += 1)));
     await waitFor('a thread connects', async () => company.holdNext === undefined || undefined);
     expect((await carol.get(`/proposals/${open}`)).text).toContain(SECRET);
     expect(answered).toBe(0);
-    resolve();
-    expect(await Promise.all(waiting)).toMatchObject([{ screen: 'review' }, { screen: 'review' }]);
+    const [ended, next] = (await Promise.all(waiting)).toSorted((a, b) => b.status - a.status);
+    expect(ended).toMatchObject({ status: 503, text: expect.stringContaining('kubectl chain vote') });
+    expect(next).toMatchObject({ screen: 'review', text: expect.stringContaining('line 9999') });
   });
 });
 

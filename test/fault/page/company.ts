@@ -105,7 +105,7 @@ export class Company {
       ...{ apiVersion: 'kubectl-chain.dev/v1alpha1', kind: 'PageConfig', listen: `127.0.0.1:${this.#port}` },
       genesisFile: genesis,
       member: { org, key: this.#keyFile('page') },
-      nodes: { endpoints: [endpoint], caFile: descriptor },
+      nodes: { endpoints: [endpoint], caFile: descriptor, waitMs: '55s' },
       ...settings,
     };
     writeFileSync(this.#file('page.yaml'), stringify(config));
@@ -203,9 +203,9 @@ export class Company {
     await this.decide([{ type: 'member-put', org, member, replaces: await this.versionOf('page') }]);
   }
 
-  /** A new user creates a ConfigMap in dev. Returns the proposal of the refusal, once its vote has begun. */
-  async refusedChange(name: string, greeting = 'hello'): Promise<number> {
-    const review = configMapReview(name, randomUUID(), `user-${name}`).replace('"hello"', JSON.stringify(greeting));
+  /** By default a new user, whose changes join no other proposal, creates a ConfigMap in dev. Returns the proposal of the refusal, once its vote has begun. */
+  async refusedChange(name: string, greeting = 'hello', user = `user-${name}`): Promise<number> {
+    const review = configMapReview(name, randomUUID(), user).replace('"hello"', JSON.stringify(greeting));
     const { message } = await this.committee.node(org).ask(review);
     const id = Number(/proposal\/(\d+)/.exec(message)?.[1]);
     if (Number.isNaN(id)) throw new Error(`no proposal: ${message}`);
