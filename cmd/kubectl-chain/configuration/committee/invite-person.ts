@@ -42,7 +42,7 @@ export async function invitePerson(
     const pageUrl = await pageForLink(session, identity, org);
     const staff = await readStaff(session);
     const teams = [...new Set(listed(options.team ?? []))].map((name) => teamNamed(staff.teams, name).name).sort();
-    checkInvitee(staff, org, member);
+    checkInvitee(terminal, staff, org, member);
     if (staff.policies.every(({ spec }) => spec.require.passkeys === undefined))
       warn(
         terminal,
@@ -67,7 +67,7 @@ export async function invitePerson(
 }
 
 /** Throws CLI_USAGE. */
-function checkInvitee({ policies }: Staff, org: Organisation, name: string): void {
+function checkInvitee(terminal: Terminal, { policies }: Staff, org: Organisation, name: string): void {
   const before = org.members.find((one) => one.name === name);
   if (before === undefined) {
     const [naming] = policiesNaming(policies, idOf({ org: org.name, member: name }));
@@ -82,5 +82,11 @@ function checkInvitee({ policies }: Staff, org: Organisation, name: string): voi
   if (invitationObstacle(org, name) !== undefined)
     throw usageError(
       `${name} is already a member with a valid passkey. To replace it, an operator must first run \`kubectl chain keys freeze ${name}\``,
+    );
+  if (before.frozen !== true)
+    tell(
+      terminal,
+      'note: a vote that replaces a key takes effect only after a delay, unless that key is frozen.',
+      say`  To avoid the delay, an operator first runs: ${command(`kubectl chain keys freeze ${name}`)}`,
     );
 }

@@ -13,11 +13,13 @@ test("the review of a new page says what the page's owner can do", async () => {
 });
 
 test('the review of a new host name says who must enrol again, and that of another port does not', async () => {
-  const { propose, decide, world, invite, approve } = await withPasskeys();
+  const { propose, decide, world, run, invite, approve } = await withPasskeys();
   expect((await propose('page', `${PAGE_URL}:8443`, '--dry-run')).err).not.toContain('warning');
   const review = await decide('page', 'https://approve.alpha.example');
   expect(review).toMatch(/bob must enrol again[^]*dave cannot vote at the new host name/);
   expect((await world.run('members')).out).toMatch(/dave .* ended$/m);
+  expect((await run('invite', 'dave', '--link', '--dry-run')).err).toContain('keys freeze dave');
+  await run('keys', 'freeze', 'dave', '--yes');
   approve((await invite('dave')).id);
   expect((await world.run('members')).out).toMatch(/dave .* only$/m);
 });
