@@ -7,12 +7,13 @@ import { keyIdOf } from '../../../crypto/index.ts';
 import { orgKey } from '../../../execution/state-keys.ts';
 import type { Person } from '../../../governance/author.ts';
 import { isLeaver } from '../../../governance/members/leavers.ts';
-import { hasOnlyPasskey, isPage } from '../../../governance/members/passkeys.ts';
+import { isPage } from '../../../governance/members/passkeys.ts';
 import { withKeptKey } from '../../../governance/members/kept-key.ts';
 import { frozenBy } from '../../../governance/members/recusal.ts';
 import { formerKeysKey } from '../../../modules/committee/state-keys.ts';
 import type { Proposal } from '../../../modules/proposals/types.ts';
 import type { Member, MemberRole, Organisation } from '../../../types/chain.ts';
+import { isPasskey } from '../../../types/passkey.ts';
 import { missingIn, when, withRemarks, yamlDiff, type ChangeOf, type PartialReview } from '../change-review.ts';
 import { compare, staleWarning, versionOf } from '../comparison.ts';
 import type { ReviewContext } from '../review-context.ts';
@@ -20,7 +21,7 @@ import { removalRemarks } from '../deployers/leavers.ts';
 import { pipelineWarnings } from '../../who-can/with-pipeline.ts';
 import type { ConfigChange } from '../../../types/config-change.ts';
 import { seatEffects } from './review-committee.ts';
-import { pageEffects, passkeyRemarks } from './review-passkeys.ts';
+import { inviterWarnings, pageEffects, passkeyRemarks } from './review-passkeys.ts';
 import { approverEffects } from './review-team.ts';
 import { readStaff, type Staff } from '../../chain/staff.ts';
 import { staffingWarnings } from './staff.ts';
@@ -61,7 +62,9 @@ export async function reviewMember(
   const orgs = orgsAfter(staff.orgs, change.type === 'member-put' && after ? { ...change, member: after } : change);
   const own = staff.orgs.find((one) => one.name === org);
   const isAbout = after?.key !== inForce?.key || missingIn(after?.roles ?? [], inForce?.roles ?? []).length > 0;
+  const link = change.type === 'member-put' ? change.invitation?.link : undefined;
   const warnings = [
+    ...(own && link ? await inviterWarnings(context.sources, own, link) : []),
     ...(context.isPending ? await returnWarnings(context, [change]) : []),
     ...missingIn(staffingWarnings(staff), staffingWarnings({ ...staff, orgs })),
     ...pipelineWarnings({ ...staff, orgs }, staff),
@@ -155,18 +158,21 @@ export function memberEffects(
   staff: Omit<Staff, 'orgs'>,
 ): Pick<PartialReview, 'weakenings' | 'notes'> {
   const seats = approverEffects(staff, who, before, after);
+  // Whoever moves from a passkey to a terminal key gains all that a member can do.
+  const getsTerminal = before !== undefined && after !== undefined && isPasskey(before.key) && !isPasskey(after.key);
   const [had, has] = [before?.roles ?? [], after?.roles ?? []];
   const isNewKey = before !== undefined && after !== undefined && before.key !== after.key;
   const lost = missingIn(has, had);
+  const isPasskeyOnly = isPasskey((after ?? before)?.key ?? '');
   const role = (name: MemberRole): string =>
-    `the role ${name} (${after && hasOnlyPasskey(after) && name === 'member' ? PASSKEY_POWERS : POWERS[name]})`;
+    `the role ${name} (${isPasskeyOnly && name === 'member' ? PASSKEY_POWERS : POWERS[name]})`;
   return {
     weakenings: [
       ...when(
         isNewKey,
         `whoever has the new key acts as ${who}, with the roles [${has.join(', ')}]; the old key ${before?.frozen === true ? 'is' : 'is not'} frozen`,
       ),
-      ...missingIn(had, has).map((name) => `${who} gains ${role(name)}`),
+      ...missingIn(getsTerminal ? [] : had, has).map((name) => `${who} gains ${role(name)}`),
       ...seats.weakenings,
     ],
     notes: [

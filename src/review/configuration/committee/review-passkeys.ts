@@ -1,7 +1,14 @@
 /** The two kinds of member that come with passkeys: the voting page, and a person without a terminal. */
 import { allOf } from '../../../codec/english.ts';
+import { fromBase64 } from '../../../codec/index.ts';
+import { algorithmOf } from '../../../codec/sshsig.ts';
+import { nativeBackend } from '../../../crypto/index.ts';
 import { hasOnlyPasskey, isPage } from '../../../governance/members/passkeys.ts';
+import { linkBytes } from '../../../ledger/passkey-link.ts';
+import { verifierOf } from '../../../ledger/signature.ts';
 import type { Member, Organisation } from '../../../types/chain.ts';
+import type { PasskeyLink } from '../../../types/passkey.ts';
+import type { ChainAccess } from '../../sources.ts';
 import type { Staff } from '../../chain/staff.ts';
 import { when, type ChangeOf, type PartialReview } from '../change-review.ts';
 import { teamEffects } from './review-team.ts';
@@ -95,4 +102,20 @@ export function passkeyRemarks(
       ...limits,
     ],
   };
+}
+
+/** The page is the author of an invitation, so the proposal stays open when the inviter's key turns out to be stolen. */
+export async function inviterWarnings(
+  { reader }: ChainAccess,
+  org: Organisation,
+  link: PasskeyLink,
+): Promise<readonly string[]> {
+  const inviter = org.members.find(({ name, frozen }) => name === link.by && frozen !== true);
+  const signed = linkBytes((await reader.genesis()).hash, org.name, link);
+  const signature = fromBase64(link.signature);
+  const verify = verifierOf(nativeBackend, algorithmOf(signature));
+  return when(
+    inviter === undefined || !verify(inviter.key, signed, signature),
+    `the key with which ${org.name}/${link.by} signed this invitation has since been frozen, replaced or removed. If it was stolen, reject this proposal`,
+  );
 }

@@ -64,7 +64,7 @@ async function roleWarnings(chain: ChainAccess): Promise<readonly string[]> {
 
 /** What each version after that of the last release adds; `src/ledger/app-version.ts` defines them. */
 export const ADDS: Readonly<Record<number, string>> = {
-  12: "a vote can name a committee, which then decides on the configuration; a team can own namespaces, and the committee can step in for it; a key with the role directory can freeze leavers; a chain can have 512 policies instead of 64; the deletion of a Pod with a shorter grace period needs its own vote; somebody who is neither a deployer nor the applier keeps Helm's Secrets only until the rollback deadline; the log hides the values of a Pod that look like passwords; a vote can name namespaces in which nodes keep the values of ungoverned writes, for auditors; a report can call an outage harmless, because every observer looks for deleted objects",
+  12: "a vote can name a committee, which then decides on the configuration; a team can own namespaces, and the committee can step in for it; a key with the role directory can freeze leavers; a policy can let members vote with a passkey on a voting page; a chain can have 512 policies instead of 64; the deletion of a Pod with a shorter grace period needs its own vote; somebody who is neither a deployer nor the applier keeps Helm's Secrets only until the rollback deadline; the log hides the values of a Pod that look like passwords; a vote can name namespaces in which nodes keep the values of ungoverned writes, for auditors; a report can call an outage harmless, because every observer looks for deleted objects",
 };
 
 export const reviewUpgrade = (version: number): PartialReview => ({

@@ -105,6 +105,15 @@ describe('an invitation', () => {
       expect((await run('show', `proposal/${id}`, flag)).out).not.toContain(code);
   });
 
+  test("has a review that warns once the inviter's key is frozen", async () => {
+    const { invite, as } = await withPage();
+    const { id } = await invite('dave');
+    const warns = async () => (await as('bob', 'approve', `${id}`, '--dry-run')).err.includes('has since been frozen');
+    expect(await warns()).toBe(false);
+    await as('bob', 'keys', 'freeze', 'ann', '--yes');
+    expect(await warns()).toBe(true);
+  });
+
   test('is approved only with its code, which --yes does not skip', async () => {
     const { chain, world, invite, as, run, org } = await withPage();
     const { id, code } = await invite('dave');

@@ -25,13 +25,17 @@ test('members says who has a passkey, and its printed list proposes nothing', as
   expect((await propose('committee', '--add=dave')).err).toContain('dave has no terminal');
 });
 
+test('the review of a first terminal key says what its member gains', async () => {
+  const { propose, descriptor } = unchanged;
+  const { err } = await propose('member', '-f', await descriptor('dave'), '--dry-run');
+  expect(err).toContain('dave gains the role member (proposes');
+});
+
 test('the exported file changes nothing, and can give such a member a team and a chat name', async () => {
   const { world, propose, decide, file, org } = await withPasskeys();
   const { out } = await world.run('members', 'export');
   expect((await propose('people', '-f', file('people.yaml', out))).out).toContain('the chain matches the file');
-  const edited = out
-    .replace('key: passkey', '$&\n    chat: U024BE7LH')
-    .replace(/teams:.*/, 'teams: {pay: [dave]}');
+  const edited = out.replace('key: passkey', '$&\n    chat: U024BE7LH').replace(/teams:.*/, 'teams: {pay: [dave]}');
   await decide('people', '-f', file('people.yaml', edited));
   expect(org().members.find(({ name }) => name === 'dave')?.chat).toBe('U024BE7LH');
   expect((await world.run('members')).out).toMatch(/dave .* pay +only$/m);
