@@ -2,9 +2,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { startPlayground, type Playground } from '../playground/playground.ts';
+import { attachPlayground, startPlayground, type Playground } from '../playground/playground.ts';
 import type { ListJson, RecordJson } from './founding-story.ts';
 import { deployment } from './manifests.ts';
+import { offerPasskeyVote } from './page-story.ts';
 import type { Stage } from './stage.ts';
 import type { Setting, Story } from './story.ts';
 
@@ -25,6 +26,10 @@ export const companyStory: Story = {
 kubectl chain vote --context carol --key carol                   # members: alice, bob, carol
 kubectl scale deployment/web -n shop --replicas=3 --context bob  # refused, with the next step
 kubectl chain audit -n shop                                      # everything that happened`,
+  async offer({ dir, progress }) {
+    progress('starting the voting page');
+    return offerPasskeyVote(await attachPlayground(dir), progress);
+  },
 };
 
 async function install(stage: Stage, { dir, progress, onReady }: Setting): Promise<Playground> {

@@ -59,12 +59,15 @@ for (const [signal, code] of [
 let stayed = false;
 const stage = new Stage((text) => process.stdout.write(text));
 let ok = false;
+let offer = '';
 try {
   stage.say(
     'Real commands and their output; ... marks omitted lines. Where the plugin asks before it signs, this script says yes.',
   );
   const onReady = (): void => void (stage.figures['readyToStartMs'] = Math.round(performance.now() - startedMs));
-  await story.play(stage, { dir, environmentFile, progress, onReady });
+  const setting = { dir, environmentFile, progress, onReady };
+  await story.play(stage, setting);
+  if (!values.exit) offer = (await story.offer?.(setting)) ?? '';
   ok = true;
 } catch (error) {
   // The handler of the signal ends the process.
@@ -75,7 +78,7 @@ try {
 }
 stage.figures['totalMs'] = Math.round(performance.now() - startedMs);
 const stay = ok && !values.exit;
-if (stay) process.stdout.write(tryNext);
+if (stay) process.stdout.write(tryNext + offer);
 else await stop(!ok);
 process.stdout.write(`\n${JSON.stringify({ ok, steps: stage.steps, figures: stage.figures })}\n`);
 if (stay) {

@@ -15,4 +15,6 @@ export interface Story {
   play(stage: Stage, setting: Setting): Promise<void>;
   /** Commands for the reader, while the playground keeps running. */
   readonly tryNext: string;
+  /** Prepares something that only works while the playground keeps running, and returns the text that offers it. */
+  readonly offer?: (setting: Setting) => Promise<string>;
 }
