@@ -138,6 +138,20 @@ broker:
     requests: { cpu: 20m, memory: 128Mi }
     limits: { memory: 512Mi }
 
+# The page on which members vote with a passkey: a pod and the Service NAME-page (plain HTTP, port 80), to which you add your own Ingress. It starts when there is a genesis.
+# Its key is page.pem in the Secret NAME-page, which is created if it is missing (see `shared`).
+page:
+  # The address that members open, such as https://vote.acme.example. Empty: no page.
+  url: ''
+  # The node's descriptor, an invitation, or the CA certificate of the node's API in PEM: --set-file page.nodesCa=descriptors.json. The plugin fills it in.
+  nodesCa: ''
+  # The node's API. Default: its Service. With keysSecret, the node's certificate may have another name.
+  endpoint: ''
+  service: { type: ClusterIP, annotations: {} }
+  resources:
+    requests: { cpu: 20m, memory: 128Mi }
+    limits: { memory: 768Mi }
+
 logLevel: info
 # Environment variables of the node's container. For a proxy: [{name: HTTPS_PROXY, value: 'http://proxy.example:3128'}, {name: NO_PROXY, value: $(KUBERNETES_SERVICE_HOST)}]
 env: []
@@ -159,7 +173,7 @@ monitoring:
   alerts: false
   dashboard: false
 
-# Create the objects that all releases of this namespace share, if they do not exist: the Service and address of each webhook, and one PodDisruptionBudget. Tools that render
+# Create the objects that all releases of this namespace share, if they do not exist: the Service and address of each webhook, and one PodDisruptionBudget; also the key of the page. Tools that render
 # the chart without access to the cluster (Argo CD) would create new ones each time: for these, apply `helm template --show-only templates/shared.yaml` once and set this to false.
 shared: true
 # Number of nodes in this namespace, where each replica counts; the PodDisruptionBudget keeps all but one available. 0: the installed ones, or those of the genesis with an address here if these are more.

@@ -117,6 +117,12 @@ test('P1: nobody can act alone by default, and init says what that costs', async
   );
 });
 
+test('init refuses a wrong address of the page before it asks anything', async () => {
+  expect((await world.run(...company, '--page=http://vote.example')).err).toMatch(/^error: the address of the page/);
+  const { err } = await world.run('init', '--request', ...requests, '--govern=shop', '--page=https://vote.example');
+  expect(err).toContain('--page is for one company');
+});
+
 test('init says how many replicas may be down, and that they are no witnesses', async () => {
   expect((await world.run(...company, '--replicas=4')).err).toMatch(
     /as 4 pods[^]*Replicas +4, of which 1 may be down; they add no vote[^]*Node down +if more are down, governed changes are refused/,

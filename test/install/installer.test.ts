@@ -1,9 +1,9 @@
 /** The plugin and the chart install the same node. On an API server without a kubelet, where no pod starts. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { itemJson } from '../../cmd/kubectl-chain/installation/production/item-text.ts';
 import { KubeApi } from '../../cmd/kubectl-chain/core/cluster/kube-api.ts';
@@ -13,10 +13,12 @@ import { prepareClaim, sizeFor } from '../../cmd/kubectl-chain/installation/node
 import { findNode } from '../../cmd/kubectl-chain/installation/node/installed.ts';
 import { isMap } from '../../cmd/kubectl-chain/installation/node/merge.ts';
 import { nodeObjects } from '../../cmd/kubectl-chain/installation/node/objects/all.ts';
+import { hasPage, newPageSecret } from '../../cmd/kubectl-chain/installation/node/objects/page.ts';
 import type { KubeObject } from '../../cmd/kubectl-chain/installation/node/objects/parts.ts';
 import { replicaNumbers } from '../../cmd/kubectl-chain/installation/node/objects/replicas.ts';
 import { disruptionBudget, hookObjects } from '../../cmd/kubectl-chain/installation/node/objects/shared.ts';
 import { DEFAULT_VALUES, valueAt, valuesWith } from '../../cmd/kubectl-chain/installation/node/values.ts';
+import { openMemberDescriptor } from '../../src/client/descriptor.ts';
 import { version } from '../../src/version.ts';
 import { ensureBinaries } from '../../tools/control-plane/build.ts';
 import { startCluster, type Cluster } from '../../tools/control-plane/cluster.ts';
@@ -100,6 +102,13 @@ const RICH = {
     tlsSecret: 'files',
     service: { type: 'NodePort', annotations: { a: 'b' } },
     storageSize: '2Gi',
+    resources: { requests: { cpu: '1', memory: '1Gi' }, limits: { memory: '2Gi' } },
+  },
+  page: {
+    url: 'https://vote.example',
+    nodesCa: 'PEM',
+    endpoint: 'https://chain.example:8001',
+    service: { type: 'NodePort', annotations: { a: 'b' } },
     resources: { requests: { cpu: '1', memory: '1Gi' }, limits: { memory: '2Gi' } },
   },
   logLevel: 'debug',
@@ -191,6 +200,8 @@ const CASES = {
   },
   'seven replicas': { org: 'acme', genesis: FOUR.genesis, replicas: 7, affinity: RICH.affinity, doNotDisrupt: true },
   'four replicas': FOUR,
+  'a page beside replicas': { ...FOUR, port: 8000, page: { url: 'https://vote.example', nodesCa: 'PEM' } },
+  'a page before the genesis': { org: 'acme', page: { url: 'https://vote.example' } },
   'an upload from replicas': {
     ...FOUR,
     nodeSelector: { pool: 'gate' },
@@ -206,7 +217,7 @@ const CASES = {
   'every option': { ...RICH, monitoring: { enabled: true, labels: { release: 'x' }, alerts: true, dashboard: true } },
 };
 
-/** By name, with parsed files, and without Helm's marks and the random path of a hook. */
+/** By name, with parsed files, and without Helm's marks and the random contents of Secrets. */
 function comparable(objects: readonly KubeObject[]): unknown {
   const entries = objects.map(({ metadata: { name, namespace = 'chain', labels, annotations = {} }, ...rest }) => [
     `${rest.kind} ${namespace}/${name}`,
@@ -229,7 +240,8 @@ test.each(Object.entries(CASES))('the plugin and the chart give the same objects
   const shared = values.shared
     ? [disruptionBudget(node, 0), ...(hook === '' ? [] : hookObjects('chain', hook, ''))]
     : [];
-  expect(comparable([...nodeObjects(node), ...shared])).toEqual(comparable(rendered));
+  const key = values.shared && hasPage(node) ? [newPageSecret(node)] : [];
+  expect(comparable([...nodeObjects(node), ...shared, ...key])).toEqual(comparable(rendered));
 });
 
 test('those cases set every value of the chart, except the name', () => {
@@ -251,13 +263,66 @@ test('the cluster has all settings, and Helm adopts the node without restarting 
   expect(await change('rich', 'set', 'image.tag=1.10')).toEqual({ code: 0, out: 'node/acme unchanged\n', err: '' });
 
   const kept = () =>
-    kubectl('get statefulsets,secret -n rich -l app.kubernetes.io/name -o jsonpath={..template}{..data.path}');
+    kubectl('get statefulsets,deployments,secret -n rich -l app.kubernetes.io/name -o jsonpath={..template}{..data}');
   const before = await kept();
   helm('install acme --namespace=rich --take-ownership', await settings('rich'));
   expect(await kept()).toBe(before);
   expect((await findNode(kube, { chainNamespace: 'rich' })).values).toEqual(values);
   const refused = await change('rich', 'set', 'logLevel=warn');
   expect([refused.code, refused.err]).toEqual([1, expect.stringMatching(/helm upgrade acme .*'logLevel="warn"'/)]);
+});
+
+const PAGE = 'https://vote.example';
+const WITHOUT_PAGE = { org: 'acme', genesis: GENESIS, cluster: { hook: 'a' } };
+const pageObjects = (namespace: string) =>
+  kubectl(
+    `get deployments,services,configmaps,networkpolicies -n ${namespace} -o name --field-selector=metadata.name=acme-page`,
+  );
+
+/** Runs `node set --page` in the home directory, and returns the member whom its descriptor names. */
+async function pageMember(namespace: string, ...args: string[]) {
+  const cwd = process.cwd();
+  process.chdir(world.home);
+  onTestFinished(() => process.chdir(cwd));
+  const { code, err } = await change(namespace, 'set', `--page=${PAGE}/`, ...args);
+  expect([code, err]).toEqual([0, expect.stringContaining(`propose page ${PAGE} -f page.descriptor.json`)]);
+  const file = join(world.home, 'page.descriptor.json');
+  return openMemberDescriptor(file, Buffer.from(readFileSync(file, 'utf8').trim())).member;
+}
+
+test('the page restarts no node, and keeps its key through other settings and --no-page', async () => {
+  await applyNode(terminalOf(world), kube, { name: 'acme', namespace: 'page', values: valuesWith(WITHOUT_PAGE) });
+  const nodePod = () => kubectl('get statefulset/acme -n page -o jsonpath={.spec.template}');
+  const before = await nodePod();
+  for (const [args, reason] of [
+    ['--page=vote.example', /must look like https:/],
+    ['--page=https://vote.example/chain', /no path/],
+    ['page.url=https://192.0.2.1', /a host name/],
+    [`--page=${PAGE}`, /--set-file page.nodesCa=FILE/],
+    [`--page=${PAGE} page.nodesCa=PEM shared=false`, /create secret generic acme-page/],
+  ] as const)
+    expect.soft((await change('page', 'set', ...args.split(' '))).err).toMatch(reason);
+  expect(await change('page', 'set', `--page=${PAGE}`, 'page.nodesCa=PEM', '--dry-run')).toMatchObject({ code: 0 });
+  expect(await pageObjects('page')).toBe('');
+  expect(await kubectl('get secrets -n page')).not.toContain('acme-page');
+
+  const member = await pageMember('page', 'page.nodesCa=PEM');
+  expect(member).toMatchObject({ name: 'page', roles: ['page'] });
+  expect((await pageObjects('page')).trim().split('\n')).toHaveLength(4);
+  expect(await nodePod()).toBe(before);
+
+  expect(await change('page', 'set', 'logLevel=warn')).toMatchObject({ code: 0 });
+  expect((await change('page', 'set', '--no-page')).err).toContain('propose page --remove');
+  expect(await pageObjects('page')).toBe('');
+  expect(await pageMember('page')).toEqual(member);
+});
+
+test("the plugin describes the key that the chart has made for the page, and Helm's upgrades keep it", async () => {
+  const values = JSON.stringify({ ...WITHOUT_PAGE, page: { url: PAGE, nodesCa: 'PEM' } });
+  helm('install acme --namespace=helm-page --create-namespace', values);
+  const member = await pageMember('helm-page');
+  helm('upgrade acme --namespace=helm-page --set=logLevel=warn', values);
+  expect(await pageMember('helm-page')).toEqual(member);
 });
 
 test('a pod keeps its image, its ports and what was added by hand, until a setting is removed', async () => {

@@ -101,7 +101,7 @@ metadata:
 {{ .Values.image.repository }}:{{ .Values.image.tag | default (print .Chart.AppVersion ((.Values.engine).cometbft | empty | ternary "" "-cometbft")) }}{{ with .Values.image.digest }}@{{ . }}{{ end }}
 {{- end -}}
 
-{{/* What the pods of node and broker have in common. */}}
+{{/* What the pods of node, broker and page have in common. */}}
 {{- define "kubectl-chain.podSettings" -}}
 securityContext: {{- include "kubectl-chain.podSecurityContext" . | nindent 2 }}
 {{- with .Values.priorityClassName }}
@@ -144,6 +144,9 @@ preferredDuringSchedulingIgnoredDuringExecution:
 {{- define "kubectl-chain.ownPriorityClass" -}}
 {{- if and (include "kubectl-chain.doNotDisrupt" .) (not .Values.priorityClassName) }}kubectl-chain-{{ .Release.Namespace }}-{{ include "kubectl-chain.name" . }}{{ end }}
 {{- end -}}
+
+{{/* Empty for false. */}}
+{{- define "kubectl-chain.hasPage" -}}{{ if and (.Values.page).url .Values.genesis }}true{{ end }}{{- end -}}
 
 {{/* The claim for scheduled backups; empty without a schedule. */}}
 {{- define "kubectl-chain.backupClaim" -}}

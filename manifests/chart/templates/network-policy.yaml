@@ -29,7 +29,7 @@ spec:
     - from: [{ namespaceSelector: {} }]
       ports:
         {{- if not $isPublished }}
-        # For the Job for backups, the broker and pipelines, which each need a credential. A port-forward needs no rule.
+        # For the Job for backups, the broker, the page and pipelines, which each need a credential. A port-forward needs no rule.
         - { port: api, protocol: TCP }
         {{- end }}
         # Metrics are plain HTTP. They hold counts, and no names of users or objects.

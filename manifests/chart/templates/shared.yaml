@@ -36,3 +36,11 @@ spec:
 data: { path: {{ randAlphaNum 40 | lower | b64enc }} }
 {{- end }}
 {{- end }}
+{{- if include "kubectl-chain.hasPage" . }}
+---
+{{- with include "kubectl-chain.shared" (dict "root" . "apiVersion" "v1" "kind" "Secret" "name" (printf "%s-page" (include "kubectl-chain.name" .))) }}
+# The key of the voting page. It outlives upgrades and rollbacks, because another key would need another vote.
+{{ . }}
+data: { page.pem: {{ genPrivateKey "ed25519" | b64enc }} }
+{{- end }}
+{{- end }}

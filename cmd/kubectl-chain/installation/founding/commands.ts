@@ -119,6 +119,10 @@ export const foundingCommands: readonly CommandDefinition[] = [
           "for one company: send heartbeats to the monitoring service (dead man's switch) whose URL is in this file",
         )
         .option(
+          '--page <url>',
+          'for one company: also run the page on which members vote with a passkey, for this address',
+        )
+        .option(
           '--full',
           'for one company: show the full summary, including the limits that apply to every installation',
         )

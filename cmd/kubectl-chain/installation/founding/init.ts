@@ -11,6 +11,10 @@ import { missingLines } from '../production/item-text.ts';
 import { install } from '../gate/install.ts';
 import { checkGovernable, warnOfMissing } from '../../configuration/govern/namespaces.ts';
 import type { GovernOptions } from '../../configuration/govern/dialogue.ts';
+import { changeNode } from '../node/change.ts';
+import { findNode } from '../node/installed.ts';
+import { checkedPageUrl, introducePage, withNodesCa } from '../node/page.ts';
+import { patched } from '../node/values.ts';
 import { checkedCount, untilSettled } from '../node/replicas/membership.ts';
 import { refuseNetworkStorage } from '../node/storage-class.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
@@ -37,6 +41,7 @@ export interface InitOptions extends NodeOptions, PeopleOptions, GovernOptions, 
   readonly protect?: unknown;
   readonly heartbeatFile?: string;
   readonly replicas?: string;
+  readonly page?: string;
   readonly dir: string;
 }
 
@@ -70,6 +75,7 @@ export async function init(
     'mayFreeze',
     'heartbeatFile',
     'replicas',
+    'page',
   );
   const isOnlyPlan =
     !isAboutNode && !hasAny('request', 'govern', 'onlyProtected', 'image', 'name', 'kubeUser', 'mayRepair', 'direct');
@@ -82,6 +88,10 @@ export async function init(
   if (given.replicas !== undefined && (request !== undefined || orgs.length > 1))
     throw usageError(
       '--replicas is for one company whose node runs as a pod; with several companies, each company runs one node',
+    );
+  if (given.page !== undefined && (request !== undefined || orgs.length > 1))
+    throw usageError(
+      '--page is for one company whose node runs as a pod; otherwise, each company adds its own page later, with `kubectl chain node set --page URL` or on a host',
     );
   if (request !== undefined) {
     if (orgs.length > 0 || isAboutNode)
@@ -157,6 +167,7 @@ function plannedReplicas(
 /** All steps of a committee, for a committee of one. */
 async function initCompany(terminal: Terminal, org: string, given: Named, runtime: PodRuntime): Promise<void> {
   const heartbeat = given.heartbeatFile === undefined ? {} : { heartbeatUrl: heartbeatUrlIn(given.heartbeatFile) };
+  const pageUrl = given.page === undefined ? undefined : checkedPageUrl(given.page);
   const replicas = plannedReplicas(terminal, org, given, runtime);
   await checkCluster(terminal, given);
   await refuseNetworkStorage(new KubeApi(terminal, given), given.storageClass);
@@ -209,4 +220,14 @@ Next, send ${file} to your colleagues, who run:
   kubectl chain join ${file}
 
 ${screen(missingLines(checklist ?? [], terminal.nowMs()))}`);
+  if (pageUrl !== undefined) await addPage(terminal, kube, org, pageUrl, options);
+}
+
+/** This comes last, so that a page that cannot start does not keep the gate from being installed. */
+async function addPage(terminal: Terminal, kube: KubeApi, org: string, url: string, options: Named): Promise<void> {
+  const node = await findNode(kube, { node: org, chainNamespace: namespaceOf(options) });
+  const values = withNodesCa(terminal, { ...node, values: patched(node.values, { page: { url } }) });
+  terminal.stderr('\ninstalling the voting page\n');
+  await changeNode(terminal, kube, node, values, { yes: true });
+  await introducePage(terminal, kube, { ...node, values }, { dir: options.dir });
 }

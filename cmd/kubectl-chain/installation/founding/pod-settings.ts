@@ -16,6 +16,7 @@ const RESERVED = {
   'use --storage-class': ['storage.storageClassName'],
   'use --address': ['peerAddress', 'apiUrl', 'port'],
   'use --replicas': ['replicas'],
+  'use `init --page`, or later `node set --page`': ['page.url'],
   'use --member': ['members'],
   'this setting is chosen automatically': [
     'org',

@@ -58,6 +58,7 @@ export const nodeCommands: readonly CommandDefinition[] = [
         'Limit that receiver to the namespace shop, and mention Bob when his vote is needed',
         'node set --receiver chat --only-namespaces shop --chat-name bob=U024BE7LH',
       ],
+      ['Run the page on which members vote with a passkey', 'node set --page https://vote.acme.example'],
       ['Apply the settings in a file', 'node set -f notify.yaml'],
       ['Reset a setting to its default', 'node set logLevel=null'],
     ],
@@ -98,6 +99,11 @@ export const nodeCommands: readonly CommandDefinition[] = [
             "send heartbeats to the monitoring service (dead man's switch) whose URL is in this file",
           )
           .option('--remove-receiver <name>', 'remove a receiver, such as heartbeat; repeat for several', collect)
+          .option(
+            '--page <url>',
+            'run the voting page for this address, and write its descriptor, page.descriptor.json',
+          )
+          .option('--no-page', 'stop the voting page; its key is kept')
           .option('--volume-size <size>', 'grow the volume to this size, such as 50Gi; the node keeps running'),
       ),
     run: async (terminal, words, options) => (await import('./set.ts')).setValues(terminal, words, options),

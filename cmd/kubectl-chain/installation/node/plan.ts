@@ -10,6 +10,7 @@ import { mergePatch, mergeThreeWay, omit } from './merge.ts';
 import { nodeObjects } from './objects/all.ts';
 import { priorityClasses } from './objects/disruption.ts';
 import { PROMETHEUS_API } from './objects/monitoring.ts';
+import { hasPage, newPageSecret } from './objects/page.ts';
 import { NODE_LABEL, when, type KubeObject } from './objects/parts.ts';
 import { replicasOf } from './objects/replicas.ts';
 import { disruptionBudget, hookObjects, newHookPath } from './objects/shared.ts';
@@ -167,21 +168,24 @@ function withLiveClaim(wanted: KubeObject, live: KubeObject): unknown {
   return mergePatch(wanted, { spec: { volumeClaimTemplates } });
 }
 
-/** A webhook keeps its Service, which may lead to a failover, and its path. A budget that the user made is left alone. */
+/** A webhook keeps its Service, which may lead to a failover, and its path. The page keeps its key. A budget that the user made is left alone. */
 async function sharedWrites(kube: KubeApi, node: NodeSpec): Promise<readonly Write[]> {
   const { name, namespace, values } = node;
   const sets = await getObjects(kube, ['statefulsets', `--namespace=${namespace}`, NODE_SELECTOR]);
   const others = sets.filter(({ metadata }) => metadata.name !== name).reduce((sum, set) => sum + replicasOf(set), 0);
   const budget = disruptionBudget(node, others);
   const { hook } = values.cluster;
-  const ofHook = when(hook, ...hookObjects(namespace, hook, newHookPath()));
+  const kept = [
+    ...when(hook, ...hookObjects(namespace, hook, newHookPath())),
+    ...when(hasPage(node), newPageSecret(node)),
+  ];
   // For a user who may not read Secrets, the chain creator has created those of the webhooks.
-  const live = (await ifPermitted(getAll(kube, [budget, ...ofHook]))) ?? [...(await getAll(kube, [budget])), ...ofHook];
+  const live = (await ifPermitted(getAll(kube, [budget, ...kept]))) ?? [...(await getAll(kube, [budget])), ...kept];
   const before = sameIn(live, budget);
   const isOurs =
     before === undefined || Object.entries(NODE_LABEL).every(([key, value]) => before.metadata.labels?.[key] === value);
   const after = mergePatch(omit(before ?? {}, ['spec']), budget) as KubeObject;
-  const absent = ofHook.filter((object) => sameIn(live, object) === undefined);
+  const absent = kept.filter((object) => sameIn(live, object) === undefined);
   const writes = [
     ...when(isOurs, { before, after }),
     ...absent.map((object) => ({ before: undefined, after: object })),

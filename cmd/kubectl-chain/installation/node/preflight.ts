@@ -15,6 +15,7 @@ import type { Terminal } from '../../core/terminal/terminal.ts';
 import { ACCEPT_CLEAR_UPLOAD, ENCRYPT_UPLOAD, uploadsInClearUnasked } from '../production/clear-upload.ts';
 import { getObjects } from './installed.ts';
 import { nodeConfig } from './objects/node-config.ts';
+import { hasPage, PAGE_KEY_FILE, pageName } from './objects/page.ts';
 import { containerSettings, imageOf, podSettings, when } from './objects/parts.ts';
 import { addressInPod, receiversOf } from './receivers/pod-files.ts';
 import { refuse } from './refuse.ts';
@@ -48,6 +49,11 @@ export async function checkSettings(
         `Nothing was changed. Create it first: kubectl create secret generic ${name} -n ${namespace} --from-file FILE`,
       );
   }
+  if (hasPage(node) && !values.shared && (await isMissing(kube, namespace, 'secrets', pageName(node))))
+    refuse(
+      `the Secret ${namespace}/${pageName(node)} does not exist, and with shared=false it is not created for you`,
+      `Nothing was changed. Create it first:\n  openssl genpkey -algorithm ed25519 -out ${PAGE_KEY_FILE}\n  kubectl create secret generic ${pageName(node)} -n ${namespace} --from-file ${PAGE_KEY_FILE}`,
+    );
   // A broken receiver stops nothing, so it must not stand in the way of another change.
   const unchanged = notify.secret === before.notify.secret ? receiversOf(before) : [];
   for (const receiver of config?.notify ?? [])

@@ -12,6 +12,8 @@ import { changeNode, timeoutOf, type ChangeOptions } from './change.ts';
 import { bytesIn, checkSizeFlag } from './claim.ts';
 import { findNode, type InstalledNode, type NodeChoice } from './installed.ts';
 import { isMap } from './merge.ts';
+import { hasPage } from './objects/page.ts';
+import { checkedPageUrl, introducePage, PAGE_REMOVED_NOTE, withNodesCa } from './page.ts';
 import {
   receiverEdits,
   secretWrite,
@@ -29,6 +31,13 @@ import { growVolume } from './volume/grow.ts';
 import { refuseDuringSwap } from './volume/swap.ts';
 
 type Options = GlobalOptions & NodeChoice & ChangeOptions & { readonly volumeSize?: string };
+
+interface SetFlags {
+  readonly values?: readonly string[];
+  readonly setFile?: readonly string[];
+  /** False for --no-page. */
+  readonly page?: string | false;
+}
 
 const IDENTITY =
   'This setting identifies the node, its keys or its data. For another node, see `kubectl chain prepare`.';
@@ -49,13 +58,14 @@ const FIXED = {
 export async function setValues(
   terminal: Terminal,
   words: readonly string[],
-  options: Options & ReceiverFlags & { readonly values?: readonly string[]; readonly setFile?: readonly string[] },
+  options: Options & ReceiverFlags & SetFlags,
 ): Promise<void> {
   const patches = await patchesIn(terminal, options.values ?? []);
   for (const [path, file] of (options.setFile ?? []).map(assignment))
     patches.push(nested(path, await readInput(terminal, file)));
   patches.push(...words.map(patchOf));
-  const { volumeSize: size } = options;
+  const { volumeSize: size, page } = options;
+  if (page !== undefined) patches.push({ page: { url: page === false ? '' : checkedPageUrl(page) } });
   checkSizeFlag(size);
   if (size !== undefined) patches.push({ storage: { size } });
   const receivers = receiverEdits(options);
@@ -63,7 +73,9 @@ export async function setValues(
   // An empty patch changes nothing, but starts the trials of these settings.
   if (receivers !== undefined) patches.push({ notify: {} });
   if (patches.length === 0)
-    throw usageError('give KEY=VALUE, --set-file KEY=FILE, -f FILE, --receiver NAME=FILE or --volume-size SIZE');
+    throw usageError(
+      'give KEY=VALUE, --set-file KEY=FILE, -f FILE, --receiver NAME=FILE, --page URL or --volume-size SIZE',
+    );
   const changed = await change(terminal, { ...options, receivers }, 'configured', (before) => {
     // The schema never sees a key that null has removed.
     for (const [path, text] of words.map(assignment))
@@ -73,12 +85,17 @@ export async function setValues(
     for (const [key, remedy] of Object.entries(FIXED))
       if (!isDeepStrictEqual(valueAt(before, key.split('.')), valueAt(values, key.split('.'))))
         refuse(`the setting ${key} of an installed node cannot be changed`, remedy);
+    if (values.page.url !== '') checkedPageUrl(values.page.url);
     return receivers === undefined ? values : withReceivers(values, receivers);
   });
   await tryAfterChange(terminal, changed.kube, options, { ...changed, patches });
   // A removed receiver has no trial, which would have done this.
   if (options.dryRun !== true && patches.some((patch) => valueAt(patch, ['notify']) !== undefined))
     await refreshFiles(changed.kube, changed.node);
+  if (options.dryRun === true || !patches.some((patch) => valueAt(patch, ['page']) !== undefined)) return;
+  const { kube, node, values } = changed;
+  if (values.page.url !== '') await introducePage(terminal, kube, { ...node, values }, options);
+  else if (hasPage(node)) terminal.stderr(PAGE_REMOVED_NOTE);
 }
 
 export async function upgrade(terminal: Terminal, options: Options & { readonly image?: string }): Promise<void> {
@@ -104,7 +121,7 @@ async function change(
   const node = await findNode(kube, options);
   await refuseDuringSwap(kube, node);
   refuseDuringRestore(node);
-  const values = edit(node.values);
+  const values = withNodesCa(terminal, { ...node, values: edit(node.values) });
   await refuseWithLeftPods(terminal, options, node);
   const { size } = values.storage;
   const isGrowth = options.volumeSize !== undefined || bytesIn(size) !== bytesIn(node.values.storage.size);

@@ -60,6 +60,13 @@ export type NodeValues = Readonly<{
     storageSize: string;
     resources: object;
   };
+  page: {
+    url: string;
+    nodesCa: string;
+    endpoint: string;
+    service: { type: string; annotations: Labels };
+    resources: object;
+  };
   logLevel: string;
   config: Fields;
   env: readonly { name: string }[];

@@ -18,6 +18,7 @@ import { applyNode, createIfAbsent } from '../apply.ts';
 import { restoreClientBinding } from '../client-binding.ts';
 import { isGateDown, throughGate, untilGateAnswers } from '../gate-bypass.ts';
 import { findNode } from '../installed.ts';
+import { hasPage, pageName } from '../objects/page.ts';
 import { when } from '../objects/parts.ts';
 import { titleOf } from '../plan.ts';
 import { isMissing, refuseNewClearUpload, uploadSecretCommand } from '../preflight.ts';
@@ -105,6 +106,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
   if (options.dryRun === true) return terminal.stdout(`node ${title} restored (dry run)\n`);
   await confirm(terminal, options, `restore ${title}`);
 
+  const hasLostPageKey = hasPage(node) && (await isMissing(kube, namespace, 'secrets', pageName(node)));
   await throughGate(terminal, kube, node, true, async () => {
     for (const object of [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }, ...objects])
       await createIfAbsent(terminal, kube, object).catch((error: unknown) => {
@@ -151,6 +153,11 @@ export async function restore(terminal: Terminal, file: string, options: Restore
   const { to, secret } = values.backup.upload;
   if (to !== '' && secret !== '' && (await isMissing(kube, namespace, 'secrets', secret)))
     warn(terminal, `backups are not uploaded until you run: ${uploadSecretCommand(node)}`);
+  if (hasLostPageKey)
+    warn(
+      terminal,
+      `backups do not hold the key of the voting page, so the members must vote for a new one. Begin with: kubectl chain node set --page ${values.page.url}`,
+    );
   for (const note of forHelm) terminal.stderr(`${note}\n`);
   terminal.stderr('Next, run `kubectl chain status` and `kubectl chain check`.\n');
 }

@@ -7,6 +7,7 @@ import { brokerObjects } from './broker.ts';
 import { priorityClasses } from './disruption.ts';
 import { monitoringObjects } from './monitoring.ts';
 import { configMap } from './node-config.ts';
+import { pageObjects } from './page.ts';
 import {
   cometbftPortFrom,
   genesisOf,
@@ -26,7 +27,7 @@ import { uploadObjects } from './upload.ts';
 /** What the chart renders for these values, except `shared.yaml`. The StatefulSet is last, because the gate may be down after its update. */
 export function nodeObjects(node: NodeSpec): readonly KubeObject[] {
   const { values } = node;
-  // A port-forward needs no rule. Inside the cluster, the Job for backups, the broker and pipelines call the API directly.
+  // A port-forward needs no rule. Inside the cluster, the Job for backups, the broker, the page and pipelines call the API directly.
   const isPublished = values.service.type !== 'ClusterIP' || !/^$|\.svc(:\d+)?$/.test(values.apiUrl);
   const open = ['peer', ...when(isPublished, 'api'), 'webhook', ...when(values.engine.cometbft, 'cometbft')];
   const inCluster = [...when(!isPublished, 'api'), 'metrics'];
@@ -42,6 +43,7 @@ export function nodeObjects(node: NodeSpec): readonly KubeObject[] {
     ),
     ...monitoringObjects(node),
     ...brokerObjects(node),
+    ...pageObjects(node),
     ...uploadObjects(node),
     configMap(node),
     statefulSet(node),
