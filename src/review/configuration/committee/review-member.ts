@@ -21,7 +21,7 @@ import { removalRemarks } from '../deployers/leavers.ts';
 import { pipelineWarnings } from '../../who-can/with-pipeline.ts';
 import type { ConfigChange } from '../../../types/config-change.ts';
 import { seatEffects } from './review-committee.ts';
-import { inviterWarnings, pageEffects, passkeyRemarks } from './review-passkeys.ts';
+import { invitationDiff, inviterWarnings, pageEffects, passkeyRemarks } from './review-passkeys.ts';
 import { approverEffects } from './review-team.ts';
 import { readStaff, type Staff } from '../../chain/staff.ts';
 import { staffingWarnings } from './staff.ts';
@@ -62,9 +62,9 @@ export async function reviewMember(
   const orgs = orgsAfter(staff.orgs, change.type === 'member-put' && after ? { ...change, member: after } : change);
   const own = staff.orgs.find((one) => one.name === org);
   const isAbout = after?.key !== inForce?.key || missingIn(after?.roles ?? [], inForce?.roles ?? []).length > 0;
-  const link = change.type === 'member-put' ? change.invitation?.link : undefined;
+  const invitation = change.type === 'member-put' ? change.invitation : undefined;
   const warnings = [
-    ...(own && link ? await inviterWarnings(context.sources, own, link) : []),
+    ...(own && invitation ? await inviterWarnings(context.sources, own, invitation.link) : []),
     ...(context.isPending ? await returnWarnings(context, [change]) : []),
     ...missingIn(staffingWarnings(staff), staffingWarnings({ ...staff, orgs })),
     ...pipelineWarnings({ ...staff, orgs }, staff),
@@ -85,6 +85,7 @@ export async function reviewMember(
         change.type === 'member-put' ? passkeyRemarks(change, before, policies) : {},
       ].reduce(withRemarks, memberEffects(`${org}/${name}`, before, after, staff)),
   });
+  if (invitation !== undefined) return { ...compared, diff: [...(compared.diff ?? []), ...invitationDiff(invitation)] };
   if ([inForce, after].some((one) => one !== undefined && isPage(one))) return compared;
   const review =
     own === undefined ? compared : withRemarks(compared, seatEffects(staff.orgs, own, inForce, after, all));

@@ -1,16 +1,16 @@
 /** The two kinds of member that come with passkeys: the voting page, and a person without a terminal. */
 import { allOf } from '../../../codec/english.ts';
-import { fromBase64 } from '../../../codec/index.ts';
+import { canonicalJson, fromBase64, toHex } from '../../../codec/index.ts';
 import { algorithmOf } from '../../../codec/sshsig.ts';
 import { nativeBackend } from '../../../crypto/index.ts';
 import { hasOnlyPasskey, isPage } from '../../../governance/members/passkeys.ts';
 import { linkBytes } from '../../../ledger/passkey-link.ts';
 import { verifierOf } from '../../../ledger/signature.ts';
 import type { Member, Organisation } from '../../../types/chain.ts';
-import type { PasskeyLink } from '../../../types/passkey.ts';
+import type { Enrolment, PasskeyLink } from '../../../types/passkey.ts';
 import type { ChainAccess } from '../../sources.ts';
 import type { Staff } from '../../chain/staff.ts';
-import { when, type ChangeOf, type PartialReview } from '../change-review.ts';
+import { dateOf, when, yamlDiff, type ChangeOf, type PartialReview } from '../change-review.ts';
 import { teamEffects } from './review-team.ts';
 
 const hostOf = (page: Member | undefined): string | undefined => URL.parse(page?.url ?? '')?.hostname;
@@ -118,4 +118,13 @@ export async function inviterWarnings(
     inviter === undefined || !verify(inviter.key, signed, signature),
     `the key with which ${org.name}/${link.by} signed this invitation has since been frozen, replaced or removed. If it was stolen, reject this proposal`,
   );
+}
+
+/** Nobody can read a signature, so one hash stands for both. */
+export function invitationDiff({ link, proof }: Enrolment): readonly string[] {
+  const { by, member, teams, notAfterMs, signature } = link;
+  const signaturesSha256 = toHex(nativeBackend.sha256(canonicalJson([signature, proof])));
+  return yamlDiff(undefined, {
+    invitation: { by, for: member, teams, validUntil: dateOf(notAfterMs), signaturesSha256 },
+  });
 }

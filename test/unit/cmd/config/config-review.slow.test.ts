@@ -145,7 +145,9 @@ function otherValues(value: unknown): unknown[] {
     'scale',
     'autoscaler',
   ];
-  return [signerOf('other').publicKey, `${value}0`, ...words].filter((other) => other !== value);
+  return [signerOf('other').publicKey, `${value}0`, ...words, samples.signatureOf('other')].filter(
+    (other) => other !== value,
+  );
 }
 
 const fieldsIn = (json: unknown): string[] =>
@@ -186,22 +188,28 @@ describe.each(KINDS)('P1: a voter can read %s', (kind) => {
   });
 
   test('and no signed field is dropped: another value gives another review', async () => {
-    const { type, ...fields } = sampleOf(kind, made);
+    const changes = [sampleOf(kind, made), ...samples.FURTHER_SAMPLES.filter(({ type }) => type === kind)];
     const { oneOf } = z.toJSONSchema(configChangeSchema, { io: 'input', unrepresentable: 'any' });
-    const schema = oneOf?.find((one) => JSON.stringify(one).includes(`"const":"${type}"`));
+    const schema = oneOf?.find((one) => JSON.stringify(one).includes(`"const":"${kind}"`));
     expect(fieldsIn(schema)).toContain('type');
-    for (const field of fieldsIn(schema)) expect(JSON.stringify({ type, ...fields })).toContain(`"${field}":`);
+    for (const field of fieldsIn(schema)) expect(JSON.stringify(changes)).toContain(`"${field}":`);
 
-    const original = await reviewed({ type, ...fields });
-    const untried = new Set(variants(fields, (leaf) => (leaf === null ? [] : [leaf])).map(([path]) => path));
+    const leaves = changes.flatMap(({ type: _type, ...fields }) =>
+      variants(fields, (leaf) => (leaf === null ? [] : [leaf])),
+    );
+    const untried = new Set(leaves.map(([path]) => path));
     // The next test opens it.
     untried.delete('/descriptor');
-    for (const [path, other] of variants(fields, otherValues)) {
-      if (!untried.has(path)) continue;
-      const text = await reviewed({ type, ...(other as object) });
-      if (text.includes('cannot read this change')) continue;
-      expect(text, path).not.toBe(original);
-      untried.delete(path);
+    for (const { type, ...fields } of changes) {
+      const original = await reviewed({ type, ...fields });
+      expect(original).not.toContain('cannot read this change');
+      for (const [path, other] of variants(fields, otherValues)) {
+        if (!untried.has(path)) continue;
+        const text = await reviewed({ type, ...(other as object) });
+        if (text.includes('cannot read this change')) continue;
+        expect(text, path).not.toBe(original);
+        untried.delete(path);
+      }
     }
     expect([...untried]).toEqual([]);
   });

@@ -1,6 +1,6 @@
 import { directoryKey, sync } from '../../modules/committee/directory.ts';
 import { rootCertificates } from 'node:tls';
-import { utf8Decode } from '../../../../src/codec/index.ts';
+import { toBase64, utf8Decode } from '../../../../src/codec/index.ts';
 import type { PolicySpec, Selector } from '../../../../src/governance/policy.ts';
 import { signDescriptor, keysOf, type NodeDescriptor } from '../../../../src/ledger/descriptor.ts';
 import { userBindingKey, clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
@@ -32,9 +32,11 @@ import {
   sha256,
   signerByKey,
   signerOf,
+  START_MS,
   validatorOf,
   type TestChain,
 } from '../../state-machine/test-chain.ts';
+import { passkeySigner } from '../../crypto/passkey-signer.ts';
 import { report } from '../../modules/engine/moves.ts';
 import { pin, type World } from '../fake-terminal.ts';
 import { attested, newChain, updateRequest } from '../chain-fixtures.ts';
@@ -131,7 +133,7 @@ const spec: Required<Omit<PolicySpec, 'owner'>> & {
   require: {
     approvals: 1,
     committee: true,
-    approvers: [{ teams: [], members: ['beta/bob'], count: 1 }],
+    approvers: [{ teams: [], members: ['alpha/bob', 'beta/bob', 'gamma/bob'], count: 2 }],
     requiredOrgs: [beta],
     veto: [gamma],
     excludeAuthor: 'none',
@@ -164,9 +166,34 @@ function votedTeam(chain: TestChain): ReturnType<typeof versionOf> {
   return versionOf(voted);
 }
 
+const page = {
+  type: 'member-put',
+  org: beta,
+  member: { name: 'page', key: signerOf('page of beta').publicKey, roles: ['page'], url: 'https://vote.example' },
+  replaces: null,
+} as const;
+
+export const signatureOf = (name: string): string => toBase64(signerOf(name).sign(new Uint8Array()));
+
+/** They have the optional fields that do not fit into the sample of their kind. Only their form is valid. */
+export const FURTHER_SAMPLES: readonly ConfigChange[] = [
+  page,
+  {
+    ...page,
+    member: { name: 'dave', key: passkeySigner('dave', page.member.url).publicKey, roles: ['member'] },
+    invitation: {
+      link: { by: 'ann', member: 'dave', teams: ['pay'], notAfterMs: START_MS, signature: signatureOf('ann') },
+      proof: signatureOf('dave'),
+    },
+  },
+];
+
 /** A change of each kind with every optional field, after what must have happened before it. The chain accepts each. */
 const SAMPLES: Samples = {
-  'policy-put': ({ chain }) => ({ name: 'production', spec, replaces: chain.policies()[0]!.digest }),
+  'policy-put': ({ chain }) => {
+    voteOn(chain, [page]);
+    return { name: 'production', spec, replaces: chain.policies()[0]!.digest };
+  },
   'policy-delete': ({ chain }) => ({ name: 'production', replaces: chain.policies()[0]!.digest }),
   'exemption-put': ({ chain }) => {
     const kept = { ...selector, owners: ['Pool.example.com'] };
