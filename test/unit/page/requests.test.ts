@@ -25,10 +25,10 @@ function codeOf(read: () => unknown): string | undefined {
   }
 }
 
-test('any body is either read or refused as a bad request', () => {
+test('any body is either read or refused as a bad request', async () => {
   const field = fc.constantFrom('ticket', 'assertion', 'shown', 'choice', 'reason', 'link', 'publicKey', 'signature');
   const body = fc.oneof(fc.jsonValue(), fc.dictionary(field, fc.oneof(fc.string(), fc.object({ key: field }))));
-  fc.assert(
+  await fc.assert(
     fc.property(body, fc.constantFrom<ZodType>(...Object.values(BODIES)), (value, schema) => {
       expect([undefined, 'PAGE_BAD_REQUEST']).toContain(codeOf(() => parsed(schema, value)));
       expect(readLink(Buffer.from(JSON.stringify(value)).toString('base64url'))).toBeUndefined();
@@ -41,13 +41,13 @@ test.each(['0', '07', '-1', '1e3', '7 ', '9'.repeat(16), ''])('"%s" is not the n
   expect(codeOf(() => proposalIn({ id }))).toBe('PAGE_NOT_FOUND');
 });
 
-test('only a key on P-256 becomes a passkey', () => {
+test('only a key on P-256 becomes a passkey', async () => {
   const der = { format: 'der', type: 'spki' } as const;
   const onCurve = (namedCurve: string) => generateKeyPairSync('ec', { namedCurve }).publicKey.export(der);
   expect(codeOf(() => newPasskey(onCurve('P-256'), ORIGIN))).toBeUndefined();
   for (const other of [onCurve('secp256k1'), generateKeyPairSync('ed25519').publicKey.export(der)])
     expect(codeOf(() => newPasskey(other, ORIGIN))).toBe('PAGE_KEY_TYPE');
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.uint8Array({ maxLength: 120 }),
       (bytes) => codeOf(() => newPasskey(bytes, ORIGIN)) === 'PAGE_KEY_TYPE',
@@ -56,14 +56,14 @@ test('only a key on P-256 becomes a passkey', () => {
   );
 });
 
-test('a damaged answer of a passkey never throws, and never gives another signature', () => {
+test('a damaged answer of a passkey never throws, and never gives another signature', async () => {
   const passkey = passkeySigner('bob', ORIGIN);
   const message = Buffer.from('a ballot');
   const answer = passkey.answer(sshsigDataOf(message));
   const valid = signatureOf(answer, passkey.publicKey, message, ORIGIN);
   expect(valid).toBeDefined();
   const part = fc.constantFrom('authenticatorData', 'clientData', 'signature');
-  fc.assert(
+  await fc.assert(
     fc.property(part, fc.nat(), fc.nat(3), fc.uint8Array({ maxLength: 3 }), (name, place, removed, added) => {
       const damaged = Uint8Array.from([...answer[name]].toSpliced(place % answer[name].length, removed, ...added));
       expect(signatureOf({ ...answer, [name]: damaged }, passkey.publicKey, message, ORIGIN) ?? valid).toEqual(valid);
@@ -72,14 +72,14 @@ test('a damaged answer of a passkey never throws, and never gives another signat
   );
 });
 
-test('a seal opens only unchanged, as its own kind, with its own key, and before it expires', () => {
+test('a seal opens only unchanged, as its own kind, with its own key, and before it expires', async () => {
   const seals = sealsOf(1);
   const sealed = seals.seal('login', { nonce: 'n' }, 0);
   expect(seals.open('login', sealed, LIFE_MS.login - 1)).toEqual({ nonce: 'n' });
   expect(seals.open('login', sealed, LIFE_MS.login)).toBeUndefined();
   expect(seals.open('cookie', sealed, 0)).toBeUndefined();
   expect(sealsOf(2).open('login', sealed, 0)).toBeUndefined();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(sealed.length), fc.nat(2), fc.string({ unit: 'binary', maxLength: 2 }), (at, removed, added) => {
       const changed = sealed.slice(0, at) + added + sealed.slice(at + removed);
       return changed === sealed || seals.open('login', changed, 0) === undefined;
