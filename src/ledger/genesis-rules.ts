@@ -11,6 +11,7 @@ import { EMBEDDED_VALIDATORS_MAX } from '../schema/limits.ts';
 import { faultyMax } from '../math/quorum.ts';
 import { configPolicyOutOfRange, paramsOutOfRange, type OutOfRange } from './params-range.ts';
 import { LABEL_PATTERN } from '../schema/scalars.ts';
+import { isPage } from '../governance/members/passkeys.ts';
 
 export type IsRegistrableKey = (publicKey: PublicKeyHex) => boolean;
 
@@ -120,6 +121,7 @@ function checkOrganisations({ orgs, appVersion }: Genesis): void {
       throw new ChainError('LEDGER_GENESIS_ROLE', { path: `${path}/members/${proposer}/roles`, appVersion });
     if (org.members.some(isDirectory) && appVersion < SINCE_VERSION.leavers)
       throw new ChainError('LEDGER_RULES', { needed: SINCE_VERSION.leavers, appVersion });
+    if (org.members.some(isPage)) throw new ChainError('LEDGER_GENESIS_PAGE', { path: `${path}/members` });
     if (org.committee !== undefined && appVersion < SINCE_VERSION.teams)
       throw new ChainError('LEDGER_RULES', { needed: SINCE_VERSION.teams, appVersion });
     const stranger = org.committee?.find((name) => committeeOf(org).every((member) => member.name !== name));

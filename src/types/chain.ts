@@ -76,6 +76,8 @@ export interface Organisation {
   readonly directoryRanMs?: number;
   /** They are not part of a `Member`, so adding one changes no version that a vote replaces. From app version 12 on. */
   readonly passkeys?: readonly AddedPasskey[];
+  /** When the approvals of a member's passkey were last voided. The ballots of ended proposals are never marked, so their count needs this. */
+  readonly voidedPasskeys?: readonly MemberSince[];
 }
 
 interface MemberSince {

@@ -52,6 +52,13 @@ export const passkeyCap = (proposal: Pick<Proposal, 'config' | 'requirements'>):
 
 const isBy = (vote: Vote, { org, member }: Person): boolean => vote.org === org && vote.member === member;
 
+const lastBallotOf = ({ votes, laterVotes = [] }: Proposal, person: Person): Vote | undefined =>
+  [...votes, ...laterVotes].findLast((vote) => isBy(vote, person));
+
+/** Those that count against the cap. */
+export const passkeyApprovals = (votes: readonly Vote[]): readonly Vote[] =>
+  votes.filter(({ passkey, choice, frozen }) => passkey && choice === 'approve' && !frozen);
+
 /** Why this member's passkey cannot make this choice, besides all that holds for every ballot. */
 export function passkeyRefusal(proposal: Proposal, person: Person, choice: BallotChoice): ChainError | undefined {
   const { id, requirements, votes } = proposal;
@@ -61,17 +68,16 @@ export function passkeyRefusal(proposal: Proposal, person: Person, choice: Ballo
   if (without !== undefined) return refuse(`policy ${without.policy} does not allow passkeys`);
   // An abstention could lift a rejection, and the cap would not count it.
   if (choice === 'abstain') return refuse('a passkey can only approve or reject');
-  if (choice === 'reject') return undefined;
-  const counted = votes.filter(({ frozen }) => frozen !== true);
-  if (counted.some((vote) => isBy(vote, person) && !vote.passkey))
+  const own = lastBallotOf(proposal, person);
+  // If a passkey could replace an objection with its own, its next ballot could be an approval.
+  const isTakingBack = own?.choice === 'approve' && choice === 'reject';
+  if (own !== undefined && !own.frozen && !own.passkey && !isTakingBack)
     return refuse(`${person.member} has already voted in a terminal`);
-  const members = counted
-    .filter((vote) => vote.passkey && vote.choice === 'approve' && !isBy(vote, person))
-    .map(({ member }) => member);
-  if (members.length < passkeyCap(proposal)) return undefined;
+  const members = passkeyApprovals(votes).flatMap((vote) => (isBy(vote, person) ? [] : vote.member));
+  if (choice === 'reject' || members.length < passkeyCap(proposal)) return undefined;
   return new ChainError('GOVERNANCE_PASSKEY_CAP', { proposal: id, members });
 }
 
 /** The only number that a passkey's ballot may have. With a higher one, the page could make a ballot that its member can never take back. */
-export const nextSequence = ({ votes, laterVotes = [] }: Proposal, person: Person): number =>
-  1 + ([...votes, ...laterVotes].findLast((vote) => isBy(vote, person))?.sequence ?? 0);
+export const nextSequence = (proposal: Proposal, person: Person): number =>
+  1 + (lastBallotOf(proposal, person)?.sequence ?? 0);

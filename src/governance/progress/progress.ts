@@ -15,7 +15,7 @@ import {
 import { voters } from '../electors.ts';
 import { frozenVotersHeard } from '../members/frozen-voters.ts';
 import { isLeaver } from '../members/leavers.ts';
-import { hasOnlyPasskey, passkeyCap, passkeyOfMember } from '../members/passkeys.ts';
+import { hasOnlyPasskey, passkeyApprovals, passkeyCap, passkeyOfMember } from '../members/passkeys.ts';
 import { idOf, membersNamed, personOf, terminalsOnly, voterIds } from '../teams/roster.ts';
 import { countRequirement, type TallyInput } from '../tally.ts';
 
@@ -24,8 +24,7 @@ type Counted = TallyInput & Partial<Pick<Proposal, 'config'>>;
 
 /** How many more approvals may come from passkeys. */
 export function passkeysLeft({ config = [], requirements, votes }: Counted): number {
-  const used = votes.filter(({ passkey, choice, frozen }) => passkey && choice === 'approve' && frozen !== true);
-  return passkeyCap({ config, requirements }) - used.length;
+  return passkeyCap({ config, requirements }) - passkeyApprovals(votes).length;
 }
 
 /** Nobody waits for a member without a terminal whose approval would be refused. */

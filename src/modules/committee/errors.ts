@@ -32,6 +32,11 @@ export const committeeErrors = {
     (p) => `genesis ${p.path}: ${p.reason}`,
     'List the peer addresses of four or seven replicas, or remove `replicas` from the plan.',
   ),
+  LEDGER_GENESIS_PAGE: entry<{ path: string }>(
+    400,
+    (p) => `genesis ${p.path}: a founder cannot have the role page`,
+    'Leave this descriptor out, and register the page once the chain runs: kubectl chain propose page URL -f DESCRIPTOR.',
+  ),
   LEDGER_HANDOVER: entry<{ set: number; reason: string }>(
     409,
     (p) => `the handover to validator set ${p.set} was not used: ${p.reason}`,

@@ -13,7 +13,8 @@ import { liveProposalIds, othersOfRelease, proposalById, saveProposal } from '..
 import { recount, revokeIfLost, settle } from '../proposals/settle.ts';
 import { isLeaver } from '../../governance/members/leavers.ts';
 import { checkAbleToVote } from './able-to-vote.ts';
-import { isPage, withoutEndedPasskeys } from '../../governance/members/passkeys.ts';
+import { withoutEndedPasskeys } from '../../governance/members/passkeys.ts';
+import { voidWithPage } from './passkeys/voiding.ts';
 
 /**
  * Nothing that the key signs counts any more, and neither do its ballots where the approval is not used yet. Its brake and its break-glass end. Only a
@@ -42,10 +43,7 @@ export function executeKeyFreeze(x: Execution, { org, member, who }: KeyFreezePa
   x.docs.put(orgKey(org), withoutEndedPasskeys(after));
   checkAbleToVote(x, before, `freeze the key of ${owner}`);
   if (x.appVersion < SINCE_VERSION.signedAuthors) dropVotesAndClaims(x, org, who);
-  else recount(x, [{ org, member: who }], isOneWord ? { org, member } : undefined);
-  // Whoever controlled the page may have forged the ballot of any passkey.
-  const passkeys = own.members.map(({ name }) => ({ org, member: name, passkey: true as const }));
-  if (isPage(memberOf(x.docs, org, who))) recount(x, passkeys);
+  else recount(x, [{ org, member: who }, ...voidWithPage(x, before)], isOneWord ? { org, member } : undefined);
   endBrakeOf(x, org, who);
   closeBreakGlassOf(x, { org, member: who });
   return done();

@@ -15,6 +15,7 @@ import type { ReadDocuments } from '../../execution/documents.ts';
 import type { ChainMoment, Execution } from '../../execution/execution.ts';
 import { formerKeysKey, type FormerKeys } from './state-keys.ts';
 import { removesFromTeam, shrinksTeam } from './teams.ts';
+import { hasOnlyPasskey, passkeyOfMember } from '../../governance/members/passkeys.ts';
 
 export type MemberPut = Extract<ConfigChange, { type: 'member-put' }>;
 
@@ -130,7 +131,9 @@ function replacedMembers(x: Execution, config: readonly ConfigChange[]): readonl
     const own = organisation(x.docs, org);
     const before = own?.members.find(({ name }) => name === member.name);
     if (own === undefined || before === undefined || isAboutRoles(x, before, change)) return [];
-    return [{ org, member: member.name, isFrozen: before.frozen === true && !isLeaver(own, member.name) }];
+    // A passkey for an earlier host name of the page can sign as little as a frozen key.
+    const cannotSign = hasOnlyPasskey(before) ? passkeyOfMember(own, before) === undefined : before.frozen === true;
+    return [{ org, member: member.name, isFrozen: cannotSign && !isLeaver(own, member.name) }];
   });
 }
 

@@ -105,7 +105,14 @@ export function pruneFreezes(x: Execution): void {
     const freezes = org.freezes?.filter(({ member, by }) => named(member)?.frozen === true && named(by) !== undefined);
     const leavers = org.leavers?.filter(({ member }) => named(member)?.frozen === true);
     const thawed = org.thawed?.filter(({ member }) => named(member) !== undefined);
-    const pruned = { ...org, ...(freezes && { freezes }), ...(leavers && { leavers }), ...(thawed && { thawed }) };
+    const voidedPasskeys = org.voidedPasskeys?.filter(({ member }) => named(member) !== undefined);
+    const pruned = {
+      ...org,
+      ...(freezes && { freezes }),
+      ...(leavers && { leavers }),
+      ...(thawed && { thawed }),
+      ...(voidedPasskeys && { voidedPasskeys }),
+    };
     if (canonicalText(pruned) !== canonicalText(org)) x.docs.put(orgKey(org.name), pruned);
   }
 }

@@ -43,6 +43,7 @@ import { rolloutOf } from '../admission/grants/rollout.ts';
 import { isHandoverPending } from '../committee/validators/validator-sets.ts';
 import { hasObjection, overruleRejections, recordRejection } from './rejections.ts';
 import { revokeAccesses } from '../access/access.ts';
+import { voidWithPage } from '../committee/passkeys/voiding.ts';
 
 /** Counts the ballots, using the number of votes that each organisation currently requires of its members. */
 export function verdictOn(x: Execution, proposal: Proposal): Verdict {
@@ -178,7 +179,8 @@ export function enforce(x: Execution, proposal: Proposal): Proposal {
   reconcileProposals(x);
   if (!hasCommittee(before) && hasCommittee(organisations(x.docs))) supersedeVotesOfEverybody(x);
   if (x.appVersion >= SINCE_VERSION.deadProposals) closeConflicting(x);
-  if (x.appVersion >= SINCE_VERSION.signedAuthors) recount(x, formerSigners(before, organisations(x.docs)));
+  const gone = [...formerSigners(before, organisations(x.docs)), ...voidWithPage(x, before)];
+  if (x.appVersion >= SINCE_VERSION.signedAuthors) recount(x, gone);
   return executed;
 }
 

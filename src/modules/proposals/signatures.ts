@@ -36,7 +36,14 @@ export function asCountedNow(x: Execution, proposal: Proposal, gone: readonly Go
     if (now === undefined || now.frozen === true) return true;
     return !now.roles.includes('member') && !(nonVoting === true && now.roles.includes('proposer'));
   };
-  const lost = [...gone, ...signersOf(proposal).filter(hasLost)];
+  const isVoided = ({ org, member, passkey, atMs }: Vote): boolean =>
+    passkey === true &&
+    organisation(x.docs, org)?.voidedPasskeys?.some((one) => one.member === member && one.sinceMs >= atMs) === true;
+  // The ballot of a member who has left may be that of a passkey, but all their other signatures are lost with it.
+  const people = signersOf(proposal)
+    .filter(hasLost)
+    .map(({ org, member }) => ({ org, member }));
+  const lost = [...gone, ...people, ...currentVotes(proposal).filter(isVoided)];
   const left = withoutSignatures({ ...proposal, votes: currentVotes(proposal) }, lost);
   const thresholds = proposal.thresholds && thresholdsFor(organisations(x.docs), proposal);
   return withCurrentRoster(x.docs, { ...left, ...(thresholds && { thresholds }) });

@@ -17,6 +17,7 @@ import { keysInUse } from '../keys-in-use.ts';
 import type { PasskeyAddPayload, PasskeyOfferPayload, PasskeyRemovePayload } from '../types.ts';
 import { putExpiring } from '../../../execution/expiry.ts';
 import { offeredPasskeyKey, usedLinkKey } from '../state-keys.ts';
+import { voidPasskeys } from './voiding.ts';
 
 /** For the clock of the machine that made a link. */
 const CLOCK_SLACK_MS = 86_400_000;
@@ -70,8 +71,7 @@ export function executePasskeyRemove(x: Execution, { org, member }: PasskeyRemov
   const own = organisation(x.docs, org) as Organisation;
   const passkeys = othersThan(own, member);
   if (passkeys.length === (own.passkeys ?? []).length) throw new ChainError('GOVERNANCE_PASSKEY_UNKNOWN', { member });
-  x.docs.put(orgKey(org), { ...own, passkeys });
-  recount(x, [{ org, member, passkey: true }]);
+  recount(x, voidPasskeys(x, { ...own, passkeys }, [member]));
   return done();
 }
 

@@ -32,6 +32,7 @@ import { forgetFormerKeys } from '../member-keys.ts';
 import { forgetRotations, votedValidator } from './node-rotations.ts';
 import { appHashAt, changeSet, newestSet } from './validator-sets.ts';
 import { checkNamesUnused, pruneTeams } from '../teams.ts';
+import { isPage } from '../../../governance/members/passkeys.ts';
 
 type Change<T extends ConfigChange['type']> = Extract<ConfigChange, { type: T }>;
 
@@ -170,6 +171,7 @@ function open(x: Execution, descriptor: string): NodeDescriptor {
     throw refusedDescriptor(`has the role proposer, which needs version ${SINCE_VERSION.proposers} of the rules`);
   if (x.appVersion < SINCE_VERSION.leavers && opened.members.some(isDirectory))
     throw refusedDescriptor(`has the role directory, which needs version ${SINCE_VERSION.leavers} of the rules`);
+  if (opened.members.some(isPage)) throw refusedDescriptor('has the role page, which only propose page can give');
   if (x.appVersion < SINCE_VERSION.sshSignatures && opened.members.some(({ key }) => needsSshsig(key)))
     throw refusedDescriptor(`has a FIDO or P-256 key, which needs version ${SINCE_VERSION.sshSignatures} of the rules`);
   return opened;

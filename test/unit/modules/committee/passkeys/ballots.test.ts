@@ -7,10 +7,11 @@ import { stateDocument } from '../../../../../src/replica/state-document.ts';
 import { passkeySigner } from '../../../crypto/passkey-signer.ts';
 import { GRANT } from '../../access/grants.ts';
 import { ALPHA, company, decideBy, newcomer, newestProposal } from '../company.ts';
-import { freeze } from '../member-keys.ts';
+import { freeze, removal } from '../member-keys.ts';
 import { ballots, changeIn, FOUNDERS } from '../two-teams.ts';
 import { DONE, proposed, withPage } from './company.ts';
 import { ORIGIN, Page, phoneOf } from './page.ts';
+import { persisted } from '../../../state-machine/test-chain.ts';
 
 const REFUSED = 'GOVERNANCE_PASSKEY_BALLOT';
 
@@ -64,7 +65,7 @@ describe('P1: a page that gets every touch it wants', () => {
     expect(page.vote(id, 'ian', { choice: 'abstain' })).toBe(REFUSED);
     expect(page.vote(id, 'ian', { sequence: Number.MAX_SAFE_INTEGER })).toBe(REFUSED);
     expect(ballots(chain, id, ['ian'], 'reject')).toEqual(['OK']);
-    expect(page.vote(id, 'ian')).toBe(REFUSED);
+    expect([page.vote(id, 'ian', { choice: 'reject' }), page.vote(id, 'ian')]).toEqual([REFUSED, REFUSED]);
   });
 
   test('cannot replay a ballot that was taken back', () => {
@@ -114,6 +115,27 @@ describe('P1: a page that gets every touch it wants', () => {
     expect(chain.proposal(second).votes.map(({ frozen }) => frozen)).toEqual([undefined, undefined]);
     expect([page.own.passkeys, page.vote(second, 'joy')]).toEqual([[], 'GOVERNANCE_PASSKEY_UNKNOWN']);
   });
+});
+
+test('a vote that removes the page takes the approvals of its passkeys along', () => {
+  const { chain, page } = withPage();
+  const id = proposed(chain);
+  page.vote(id, 'ian');
+  expect(decideBy(chain, FOUNDERS, removal(chain, 'alpha', 'page'))).toBe('EXECUTED');
+  ballots(chain, id, ['kim']);
+  expect(chain.proposal(id).state).toBe('OPEN');
+});
+
+test('the approval of a lost passkey stays void when a used proposal is counted again', () => {
+  const { chain, page } = withPage();
+  const id = proposed(chain);
+  page.vote(id, 'ian');
+  ballots(chain, id, ['joy', 'kim']);
+  const { leaf } = chain.review(changeIn('pay', 'ci'));
+  expect(chain.observe('alpha', [persisted(leaf)])).toBe(DONE);
+  expect([chain.app.liveProposals(), page.lose('ian'), chain.proposal(id).stop]).toEqual([[], DONE, undefined]);
+  expect(chain.vote('alpha', id, { member: 'kim', choice: 'reject', sequence: 2 })).toBe(DONE);
+  expect(chain.proposal(id).stop?.by).toBe('alpha/kim');
 });
 
 test('a passkey approves a temporary access, which ends when the telephone is reported lost', () => {

@@ -129,6 +129,15 @@ describe('somebody without a terminal', () => {
     expect(page.propose([page.invitation(link, phoneOf('eve'))])).toBe(BAD_LINK);
   });
 
+  test('is invited again after the page has moved, and waits for nothing but the vote', () => {
+    const { chain, page } = withNewcomers('dave');
+    decideBy(chain, FOUNDERS, page.registration('https://new.example'));
+    const next = phoneOf('dave', 'https://new.example');
+    expect(page.propose([page.invitation(page.link('ann', { member: 'dave' }), next)])).toBe(DONE);
+    ballots(chain, newestProposal(chain), ['ann', 'bob']);
+    expect(page.vote(proposed(chain), 'dave', {}, next)).toBe(DONE);
+  });
+
   test('the page can add nothing to an invitation, and nobody else can pass one off', () => {
     const { chain, page } = withPage();
     const link = page.link('ann', { member: 'dave' });
