@@ -2,11 +2,13 @@ import { ChainError } from '../../../src/errors/chain-error.ts';
 import { isLeaver } from '../../../src/governance/members/leavers.ts';
 import { hasOnlyPasskey, isPage } from '../../../src/governance/members/passkeys.ts';
 import type { Member, Organisation } from '../../../src/types/chain.ts';
+import { invitedIn } from '../../../src/modules/committee/passkeys/invitations.ts';
+import { loadProposals, proposalIds } from '../../../src/review/proposal/proposal.ts';
 import { when } from '../../../src/review/configuration/change-review.ts';
 import { tell } from '../core/terminal/tell.ts';
 import { identityByAnyKey, signAndSubmit } from '../core/chain/identity.ts';
 import { organisations } from '../../../src/review/chain/state-documents.ts';
-import { withSession } from '../core/chain/session.ts';
+import { withSession, type Session } from '../core/chain/session.ts';
 import { followVotes } from '../core/installed-gate/follow-votes.ts';
 import type { SigningOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
@@ -42,8 +44,19 @@ export async function freezeKey(terminal: Terminal, word: string | undefined, op
     const { index } = await signAndSubmit(session, identity, { kind: 'key-freeze', who, key: key.publicKey });
     await printOutcome(terminal, options, `key/${owner}`, 'frozen', { org, member: who, record: index });
     await followVotes(session);
+    if (isPage(found)) tell(terminal, ...(await openInvitations(session, org)));
     tell(terminal, ...nextSteps(own as Organisation, found, withoutOrg(owner, orgs)));
   });
+}
+
+/** A hijacked page may have put its own passkey into them, and shown the code of that one. */
+async function openInvitations({ reader }: Session, org: string): Promise<readonly string[]> {
+  const live = await loadProposals(reader, (await proposalIds(reader)).live, false);
+  const ids = live.flatMap(({ proposal }) => (invitedIn(proposal.config)?.org === org ? proposal.id : []));
+  return when(
+    ids.length > 0,
+    `The committee should reject the open invitations: kubectl chain reject ${ids.join(' ')}`,
+  );
 }
 
 function nextSteps(org: Organisation, member: Member, id: string): readonly string[] {
@@ -55,7 +68,7 @@ function nextSteps(org: Organisation, member: Member, id: string): readonly stri
     return [
       ...when(
         invited.length > 0,
-        `Members without a terminal keep their passkeys: ${invited.join(', ')}. Freeze any whose code was not checked.`,
+        `Members without a terminal keep their passkeys: ${invited.join(', ')}. Freeze anybody who enrolled during the attack.`,
       ),
       `Once you control the page again, give it a new key: kubectl chain keys generate ${name} --org ${org.name} --role page --out FILE`,
       'Then propose that key: kubectl chain propose page -f DESCRIPTOR',

@@ -26,6 +26,8 @@ import { keysFolder, readHomeConfig, writeHomeConfig } from '../core/terminal/ho
 import type { Terminal } from '../core/terminal/terminal.ts';
 import { usageError } from '../../../src/errors/usage-error.ts';
 import { tell } from '../core/terminal/tell.ts';
+import { passkeyOfMember } from '../../../src/governance/members/passkeys.ts';
+import { ownOrganisation } from './passkey-link.ts';
 
 interface RotateOptions extends SigningOptions {
   readonly ssh?: string;
@@ -50,6 +52,7 @@ export async function rotateKey(terminal: Terminal, options: RotateOptions): Pro
     const identity = await memberWithKey(session, key, existing);
     const { org, member } = identity;
     const owner = `${org}/${member.name}`;
+    await tellOfPasskey(session, identity);
     if (options.dryRun === true) return printOutcome(terminal, options, `key/${owner}`, 'would be replaced (dry run)');
     await confirm(terminal, options, `replace the key of ${owner}`);
     const next = await obtain();
@@ -88,6 +91,7 @@ async function followOtherChain(session: Session, key: SigningKey, options: Rota
   if (!members.some((member) => member.key === previous.publicKey)) return false;
   const identity = await memberWithKey(session, previous);
   const owner = signerName(identity);
+  await tellOfPasskey(session, identity);
   if (options.dryRun === true) {
     await printOutcome(terminal, options, `key/${owner}`, 'would be replaced (dry run)');
     return true;
@@ -104,6 +108,15 @@ async function followOtherChain(session: Session, key: SigningKey, options: Rota
     record,
   });
   return true;
+}
+
+async function tellOfPasskey(session: Session, identity: Identity): Promise<void> {
+  if (passkeyOfMember(await ownOrganisation(session, identity), identity.member) === undefined) return;
+  tell(
+    session.terminal,
+    'note: your passkey ends with the old key, so add it again afterwards. Its approvals still count.',
+    '  If the telephone is lost, run this first: kubectl chain keys passkey --lost',
+  );
 }
 
 /** Returns the index of the record. */

@@ -1,6 +1,6 @@
 /**
- * Whoever gets hold of an invitation's link can use it, and so can the page. Only the code on the newcomer's own screen shows that the proposed
- * passkey is theirs. The chain cannot know whether an approver has asked for it, so the plugin insists.
+ * Whoever gets hold of an invitation's link can use it. The code on the newcomer's own screen shows that nobody else has. It does not help against
+ * a hijacked page, which can show the code of its own key. The chain cannot know whether an approver has asked for the code, so the plugin insists.
  */
 import { isPasskeyCode } from '../../../../src/client/passkey-link.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';

@@ -7,13 +7,11 @@ import { hasOnlyPasskey, isPage } from '../../../governance/members/passkeys.ts'
 import { linkBytes } from '../../../ledger/passkey-link.ts';
 import { verifierOf } from '../../../ledger/signature.ts';
 import type { Member, Organisation } from '../../../types/chain.ts';
-import type { Enrolment, PasskeyLink } from '../../../types/passkey.ts';
+import { hostOfOrigin, type Enrolment, type PasskeyLink } from '../../../types/passkey.ts';
 import type { ChainAccess } from '../../sources.ts';
 import type { Staff } from '../../chain/staff.ts';
 import { dateOf, when, yamlDiff, type ChangeOf, type PartialReview } from '../change-review.ts';
 import { teamEffects } from './review-team.ts';
-
-const hostOf = (page: Member | undefined): string | undefined => URL.parse(page?.url ?? '')?.hostname;
 
 /** `org` and `policies` are today's, and undefined once the proposal has ended. */
 export function pageEffects(
@@ -22,13 +20,14 @@ export function pageEffects(
   org: Organisation | undefined,
   policies: Staff['policies'] | undefined,
 ): PartialReview {
+  const [formerHost, host] = [before, after].map((page) => hostOfOrigin(page?.url ?? ''));
   const isGone = after === undefined || !isPage(after);
   const hasNewOwner = !isGone && (before?.key !== after.key || before.url !== after.url);
-  const endsPasskeys = before !== undefined && isPage(before) && hostOf(before) !== hostOf(after);
+  const endsPasskeys = before !== undefined && isPage(before) && formerHost !== host;
   return {
     weakenings: hasNewOwner
       ? [
-          `whoever has the page's key, or controls ${hostOf(after)} or its DNS, can read all that members with a passkey may read`,
+          `whoever has the page's key, or controls ${host} or its DNS, can read all that members with a passkey may read`,
           'they can turn a touch of a passkey, even at a login, into an approval or a rejection of another proposal, as far as its policy allows passkeys',
           'they can put a passkey of their own in place of one that is added while they control the page',
         ]
@@ -51,6 +50,10 @@ function lostPasskeys(org: Organisation, isGone: boolean): readonly string[] {
     return [
       ...when(enrolled.length > 0, `${allOf(enrolled)} can then vote only in a terminal`),
       ...when(invited.length > 0, `${allOf(invited)} cannot vote at all without the page`),
+      ...when(
+        enrolled.length + invited.length > 0,
+        "every approval, rollout and access that still needs a passkey's vote ends",
+      ),
     ];
   return [
     ...when(

@@ -57,6 +57,12 @@ describe('keys passkey', () => {
     expect(err).not.toContain('█');
   });
 
+  test('keys rotate says that it ends the passkey, and only to a member who has one', async () => {
+    const rotate = async (who: string) => (await unchanged.as(who, 'keys', 'rotate', '--dry-run')).err;
+    expect(await rotate('bob')).toContain('your passkey ends');
+    expect(await rotate('ann')).not.toContain('passkey');
+  });
+
   test('--lost removes it', async () => {
     const { as, org } = await withPasskeys();
     expect((await as('bob', 'keys', 'passkey', '--lost', '--dry-run')).out).toContain('would be removed');

@@ -31,9 +31,10 @@ test('the review of its removal says who can no longer vote', async () => {
 });
 
 test('a frozen page makes no links, and returns only with a new key', async () => {
-  const { run, propose, decide, descriptor } = await withPasskeys();
+  const { run, propose, decide, descriptor, invite } = await withPasskeys();
+  await invite('zoe');
   expect((await run('keys', 'freeze', 'page', '--yes')).err).toMatch(
-    /all its passkeys[^]*keep their passkeys: dave[^]*propose page -f/,
+    /all its passkeys[^]*kubectl chain reject 3\n[^]*keep their passkeys: dave[^]*propose page -f/,
   );
   expect((await run('keys', 'passkey', '--yes')).err).toContain('the key of the voting page is frozen');
   expect((await propose('page', 'https://other.example')).err).toContain('needs a new one');
