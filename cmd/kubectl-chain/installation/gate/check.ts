@@ -105,7 +105,7 @@ async function checkLayer(
   if (layer === undefined) throw usageError(`there is no layer "${wanted}": it must be one of ${names.join(', ')}`);
   if (isTable(options)) terminal.stdout(layerText(layerJson(layer)));
   else await printOne(terminal, options, view, layerJson(layer));
-  return layer.required && layer.state !== 'ok' ? exitCode.refused : exitCode.ok;
+  return (layer.required || layer.failsIfNamed === true) && layer.state !== 'ok' ? exitCode.refused : exitCode.ok;
 }
 
 /** Returns 1 unless the item has been seen to work. */

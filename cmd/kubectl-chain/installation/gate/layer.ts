@@ -7,6 +7,8 @@ export interface Layer {
   readonly layer: string;
   readonly state: 'ok' | 'missing' | 'unknown';
   readonly required: boolean;
+  /** Although it is optional, `check NAME` exits with 1 unless it is fine. */
+  readonly failsIfNamed?: boolean;
   /** `found` in a few words, for a table. It may be absent if `found` is short. */
   readonly summary?: string;
   readonly found: Text;

@@ -14,6 +14,7 @@ const GUIDE = 'docs/guides/page.md';
 const LAYER = {
   layer: 'page',
   required: false,
+  failsIfNamed: true,
   notCovered: 'whether the page is honest, because anybody can copy its answer; whether telephones reach and trust it',
 };
 
