@@ -53,7 +53,10 @@ export function affectedTeams(reader: Reader, { config, requirements }: Proposal
         return [ownerOfPolicy(change.policy)];
       // Whoever replaces the keys of two members has the team's vote.
       case 'member-put':
-        return withMember(idOf({ org: change.org, member: change.member.name }));
+        return [
+          ...withMember(idOf({ org: change.org, member: change.member.name })),
+          ...(change.invitation?.link.teams ?? []),
+        ];
       case 'member-delete':
         return withMember(idOf({ org: change.org, member: change.name }));
       default:

@@ -2,7 +2,7 @@
 import { capText } from '../../client/sentences/voting-page.ts';
 import { counted, someOf } from '../../codec/english.ts';
 import { capOf } from '../../governance/members/passkeys.ts';
-import { SEE_SECRETS, subjectOf, type Subject } from '../cluster/rbac.ts';
+import { MASTERS, SEE_SECRETS, subjectOf, type Subject } from '../cluster/rbac.ts';
 import type { Probe } from '../coverage/requests.ts';
 import { distinct } from '../coverage/selectors.ts';
 import { SERVER_CONTROL, type Abilities } from './abilities.ts';
@@ -24,6 +24,7 @@ function ownersOf({ services, routes }: PageFacts, abilities: Abilities): readon
   });
   const endpoints: Probe = { operation: 'CREATE', group: 'discovery.k8s.io', resource: 'endpointslices' };
   return distinct([
+    ...(services.length + routes.length > 0 ? [MASTERS] : []),
     ...services.flatMap(({ namespace, name }) =>
       abilities.who([...SERVER_CONTROL, edit('', 'services', name), endpoints], namespace),
     ),
@@ -109,7 +110,7 @@ export function pageWays(facts: Facts, abilities: Abilities, namespace: string):
 
 export function ownersText({ owners, isInCluster }: PageAnswer): string {
   if (!isInCluster) return 'whoever controls its host, its DNS or its certificate; this cluster shows you none of them';
-  return `${someOf(owners, OWNERS_MAX) || 'nobody by RBAC'}; also whoever controls its DNS, its certificate or a proxy in front of it`;
+  return `${someOf(owners, OWNERS_MAX)}; also whoever controls its DNS, its certificate or a proxy in front of it`;
 }
 
 export function powerText({ cap, terminals, needsAuthor }: PageAnswer): string {

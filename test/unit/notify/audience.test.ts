@@ -10,6 +10,9 @@ import { ALONE } from '../../../src/notify/turn.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { standardSpec } from '../../../src/review/configuration/policies/standard-spec.ts';
 import { ALPHA, company, decideBy, newcomer, newestProposal } from '../modules/committee/company.ts';
+import { freeze } from '../modules/committee/member-keys.ts';
+import { DONE, proposed, withPage } from '../modules/committee/passkeys/company.ts';
+import { ORIGIN, phoneOf, type Page } from '../modules/committee/passkeys/page.ts';
 import { stepInForPay } from '../modules/committee/step-ins.ts';
 import { ballots, changeIn, FOUNDERS, PAY, SHOP, teamOfAlpha, twoTeams } from '../modules/committee/two-teams.ts';
 import { HOUR_MS, planOf } from '../modules/emergency/acts.ts';
@@ -290,5 +293,103 @@ describe('in a company with a committee and teams', () => {
     }
     chain.advance(2 * HOUR_MS).block();
     expect(await heard()).toEqual(['stepin.closed pay ian,joy,kim']);
+  });
+});
+
+describe('with a voting page', () => {
+  let page: Page;
+  const chatNames = Object.fromEntries([...PAY, 'dave', 'eve'].map((name) => [name, `@${name}`]));
+
+  beforeEach(() => void ({ chain, page } = withPage()));
+
+  /** The type of each event, and whom it mentions. */
+  const heard = async (): Promise<string[]> =>
+    (await news()).map(({ type, data: { mentions = [] } }) =>
+      [type.replace('dev.kubectl-chain.', ''), ...(mentions as { member: string }[]).map(({ member }) => member)].join(
+        ' ',
+      ),
+    );
+
+  const freezeKeyOf = (who: string): void => expect(freeze(chain, 'alpha', who, 'ann')).toBe(DONE);
+
+  function invite(member: string): void {
+    const link = page.link('ann', { member, teams: ['pay'] });
+    expect(page.propose([page.invitation(link)])).toBe(DONE);
+    ballots(chain, newestProposal(chain), ['ann', 'bob']);
+  }
+
+  test.each([
+    ['text', (id: number) => `with a passkey at ${ORIGIN}/proposals/${id} or run: kubectl chain approve`],
+    ['json', (id: number) => `"votingUrl":"${ORIGIN}/proposals/${id}"`],
+    ['cloudevents', (id: number) => `"votingUrl":"${ORIGIN}/proposals/${id}"`],
+    ['teams', (id: number) => `"title":"Review and vote","url":"${ORIGIN}/proposals/${id}"`],
+  ])('a message in the format %s has the link, only where passkeys may vote', async (format, link) => {
+    await start({ format });
+    const id = proposed(chain);
+    expect(JSON.stringify(await news())).toContain(link(id));
+    proposed(chain, 'shop');
+    ballots(chain, id, ['joy', 'kim']);
+    expect((await news()).map((body) => JSON.stringify(body).includes(ORIGIN))).toEqual([false, false]);
+  });
+
+  test('a voter hears once what the passkey has signed, even if that ballot ended the vote', async () => {
+    const local = await start({ format: 'text', chatNames, events: ['passkey'] });
+    const id = proposed(chain);
+    page.vote(id, 'ian');
+    expect(await texts()).toEqual([
+      expect.stringMatching(
+        /^@ian the passkey of ian has approved proposal\/\d+ by ci, which would .*pay.* If ian did not mean that.* kubectl chain keys passkey --lost\. .* kubectl chain keys freeze page$/,
+      ),
+    ]);
+    notifier.stop();
+    page.vote(id, 'ian', { choice: 'reject', reason: 'no' });
+    page.vote(id, 'joy', { choice: 'reject', reason: 'no' });
+    expect(chain.proposal(id).state).toBe('REJECTED');
+    const sent: unknown[] = [];
+    server.answer = (response, { body }) => (sent.push(body.text?.slice(0, 36)), void response.writeHead(204).end());
+    await start({ format: 'text', chatNames, events: ['passkey'] }, local);
+    await news();
+    expect(sent).toEqual(['@ian the passkey of ian has rejected', '@joy the passkey of joy has rejected']);
+  });
+
+  test('a passkey that is added, replaced or ends is announced, but a new receiver hears of no earlier one', async () => {
+    const sent: string[] = [];
+    server.answer = (response, { body }) => (sent.push(body.type), void response.writeHead(204).end());
+    await start({ chatNames });
+    expect(sent).toEqual([]);
+    page.enrol('kim');
+    expect(await heard()).toEqual(['passkey.added kim']);
+    page.enrol('kim', phoneOf('second of kim'));
+    expect(await heard()).toEqual(['passkey.replaced kim', 'passkey.added kim']);
+    page.lose('kim');
+    expect(await heard()).toEqual(['passkey.ended kim']);
+    freezeKeyOf('page');
+    expect((await heard()).sort()).toEqual(['key.frozen', 'passkey.ended ian', 'passkey.ended joy']);
+  });
+
+  test('a member without a terminal is mentioned only while a passkey may approve', async () => {
+    invite('dave');
+    await start({ chatNames, events: ['proposal'] });
+    const id = proposed(chain);
+    expect(await heard()).toEqual(['proposal.waiting dave ian joy kim']);
+    page.vote(id, 'ian');
+    chain.advance(chain.proposal(id).votingMs * 0.8).block();
+    expect(await heard()).toEqual(['proposal.lapsing joy kim']);
+    signed(teamOfAlpha(chain, 'pay', ...PAY, 'dave', 'sam'));
+    expect(await heard()).toEqual(['proposal.waiting ian joy kim']);
+  });
+
+  test('a team hears of an invitation that would add somebody to it', async () => {
+    await start({ format: 'text', teams: ['pay'] });
+    page.propose([page.invitation(page.link('ann', { member: 'dave', teams: ['pay'] }))]);
+    chain.advance(60_000).block();
+    expect(await texts()).toEqual([expect.stringMatching(/^For team pay: proposal\/\d+ by page .*dave.*pay/)]);
+  });
+
+  test('each frozen passkey is announced', async () => {
+    ['dave', 'eve'].forEach(invite);
+    await start({ events: ['key'] });
+    for (const member of ['dave', 'eve']) freezeKeyOf(member);
+    expect(await types()).toEqual(['key.frozen', 'key.frozen']);
   });
 });

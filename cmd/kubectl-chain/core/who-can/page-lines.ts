@@ -18,7 +18,7 @@ export function pageLines(page: PageAnswer): readonly string[] {
     ['Their limit', powerText(page)],
     [
       'Its key',
-      ...when(keyReaders.length > 0, `${someOf(keyReaders, SUBJECTS_MAX)} can get it, and so read the same contents`),
+      ...when(keyReaders.length > 0, `${someOf(keyReaders, SUBJECTS_MAX)} can read it, and with it those contents too`),
     ],
   ]);
 }
