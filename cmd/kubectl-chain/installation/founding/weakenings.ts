@@ -29,6 +29,7 @@ const ORGANISATION: Checks<Founder> = {
   validator: harmless,
   committee: harmless,
   passkeys: harmless,
+  voidedPasskeys: harmless,
   // Members state their own roles, in their descriptors, and their organisation may add more.
   members: ({ name: org, members }) =>
     members.flatMap(({ name, roles }) =>
