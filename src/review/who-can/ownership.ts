@@ -1,6 +1,7 @@
 /** Who may do what in a namespace that a team owns, by the rules of the chain. RBAC and the checks of each request still apply. */
 import { stepInJson, type StepInJson } from '../../client/sentences/step-in.ts';
 import type { Policy } from '../../governance/policy.ts';
+import { capOf, hasOnlyPasskey } from '../../governance/members/passkeys.ts';
 import { unknownChange } from '../../governance/possible-policy.ts';
 import { owningPolicies } from '../../governance/teams/owners.ts';
 import { committeeIds, idOf, withStepIns } from '../../governance/teams/roster.ts';
@@ -61,15 +62,16 @@ export function ownershipOf(
   const ownUsers = bindings
     .filter(({ org, member }) => member !== null && team.members.includes(idOf({ org, member })))
     .map(({ user }) => subjectOf(user));
+  const allowsPasskeys = capOf(owning.map(({ spec }) => spec.require)) > 0;
   const stepIn = stepIns.find((one) => one.team === team.name);
   return {
     team: team.name,
     members: team.members,
     frozen: people.filter(({ id, member }) => member.frozen && team.members.includes(id)).map(({ id }) => id),
     policies: owning.map(({ name, spec }) => ({ name, votes: approversText(spec.require.approvers ?? []) })),
-    approvers: those((id) => acting.includes(id)),
+    approvers: those((id, member) => acting.includes(id) && (allowsPasskeys || !hasOnlyPasskey(member))),
     breakGlass: those((id, { roles }) => acting.includes(id) && roles.includes('emergency')),
-    brake: those((id) => mayBrake.includes(id)),
+    brake: those((id, member) => mayBrake.includes(id) && !hasOnlyPasskey(member)),
     readers: those((_id, member, org) => namesOfReader(org, member, teams).some((name) => readers.includes(name))),
     operators,
     stepIn: stepIn === undefined ? null : stepInJson(stepIn),

@@ -5,7 +5,7 @@ import type { Person } from '../../governance/author.ts';
 import { electorsOf, isProposer, thresholdsOf } from '../../governance/electors.ts';
 import { requirementsOf } from '../../governance/requirement.ts';
 import { tally } from '../../governance/tally.ts';
-import { idOf, personOf, rosterOf, voterIds } from '../../governance/teams/roster.ts';
+import { idOf, personOf, rosterOf, terminalsOnly, voterIds } from '../../governance/teams/roster.ts';
 import type { Claim, Vote } from '../../modules/proposals/types.ts';
 import type { Hash, LeafIndex } from '../../types/brand.ts';
 import { when } from '../configuration/change-review.ts';
@@ -47,7 +47,7 @@ function pairsOf(staff: Staff, pipelines: readonly Person[]): readonly Pair[] {
     if (seatsOf(policy.spec.require.approvers) > 1) return [];
     const isApproved = approvalTest(staff, policy);
     return pipelines.flatMap((pipeline) =>
-      voterIds(staff.orgs)
+      voterIds(policy.spec.require.passkeys === undefined ? staff.orgs.map(terminalsOnly) : staff.orgs)
         .map(personOf)
         .filter(isApproved({ ...pipeline, sequence: 0, nonVoting: true }))
         .map((voter) => ({ policy: policy.name, pipeline: idOf(pipeline), voter: idOf(voter) })),
@@ -75,7 +75,7 @@ export function pipelineWarnings(staff: Staff, before?: Staff): readonly string[
 /** For a new version of a policy that needs two people only because no pipeline has a key yet. */
 export function futurePipelineNotes(staff: Staff, policy: NamedSpec): readonly string[] {
   const isApproved = approvalTest(staff, policy);
-  const canActAlone = voterIds(staff.orgs)
+  const canActAlone = voterIds(staff.orgs.map(terminalsOnly))
     .map(personOf)
     .some((voter) => isApproved({ ...voter, sequence: 0 })(voter));
   const imagined = staff.orgs.map(({ name }) => ({ org: name, member: '' }));

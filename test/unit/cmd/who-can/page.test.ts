@@ -3,16 +3,17 @@ import { actingTeams } from '../../../../src/modules/committee/teams.ts';
 import { committedDocuments } from '../../../../src/replica/state-document.ts';
 import { Rbac } from '../../../../src/review/cluster/rbac.ts';
 import type { Facts } from '../../../../src/review/who-can/facts.ts';
+import { ownershipOf } from '../../../../src/review/who-can/ownership.ts';
 import { pageAnswers } from '../../../../src/review/who-can/page-owners.ts';
 import { readPages } from '../../../../src/review/who-can/page-places.ts';
 import { abilitiesOf, whoCanChange } from '../../../../src/review/who-can/search.ts';
 import { summaryLines } from '../../../../src/review/who-can/summary.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { ALPHA, decideBy } from '../../modules/committee/company.ts';
+import { ALPHA, decideBy, newestProposal } from '../../modules/committee/company.ts';
 import { withPage } from '../../modules/committee/passkeys/company.ts';
 import { ORIGIN } from '../../modules/committee/passkeys/page.ts';
-import { FOUNDERS } from '../../modules/committee/two-teams.ts';
+import { ballots, FOUNDERS } from '../../modules/committee/two-teams.ts';
 import { CLUSTER, type TestChain } from '../../state-machine/test-chain.ts';
 import { FACTS, rule } from './facts.ts';
 
@@ -107,4 +108,20 @@ test('a second policy for Secrets leaves the other changes to passkeys', async (
 test('a page on a host has no owners that the cluster shows', async () => {
   const facts = await factsOf(withPage(2).chain, {});
   expect(answers(facts)).toMatchObject([{ isInCluster: false, owners: [], terminals: 0 }]);
+});
+
+test('a member without a terminal cannot brake, and approves for a team only where passkeys are allowed', () => {
+  const { chain, page } = withPage();
+  page.propose([page.invitation(page.link('ann', { member: 'dave', teams: ['pay', 'shop'] }))]);
+  ballots(chain, newestProposal(chain), ['ann', 'bob']);
+  const teams = actingTeams(committedDocuments(chain.app));
+  const company = { orgs: [page.own], teams, stepIns: [], policies: chain.policies(), bindings: [] };
+  const powers = ['pay', 'shop'].map((namespace) => {
+    const { approvers, brake } = ownershipOf(company, { cluster: CLUSTER, namespace }, [])!;
+    return [approvers, brake].map((people) => people.includes('alpha/dave'));
+  });
+  expect(powers).toEqual([
+    [true, false],
+    [false, false],
+  ]);
 });
