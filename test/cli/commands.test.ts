@@ -172,7 +172,7 @@ describe('the configuration', () => {
   step('alice', 'kubectl chain keys generate page --org acme --role page --out page.pem --passphrase-file passphrase', /key\/page generated/);
   step('alice', 'kubectl chain propose page https://vote.acme.example -f page.descriptor.json --dry-run', /add the voting page.*dry run/s);
   server('alice', 'chain-node page --config page.yaml', /the page is listening/);
-  step('bob', 'kubectl chain keys passkey', /no voting page is registered/, REFUSED);
+  step('alice', 'kubectl chain keys passkey', /no voting page is registered/, REFUSED);
   step('bob', 'kubectl chain members export | tee people.yaml', /committee: \[alice, bob, carol\]/);
   step('bob', 'kubectl chain propose people -f people.yaml --check', /the chain matches the file/);
   step('bob', 'kubectl chain propose params -f params.yaml', PROPOSED, CONFIRMS);

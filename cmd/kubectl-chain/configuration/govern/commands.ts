@@ -33,11 +33,6 @@ export const governFlags = (command: Command): Command =>
       collect,
     );
 
-export const passkeysFlag = [
-  '--passkeys <n>',
-  'let this many approvals of a change come from passkeys on the voting page, or 0 for none (default: as before, or 0)',
-] as const;
-
 export const governCommands: readonly CommandDefinition[] = [
   {
     usage: 'propose govern <namespace...>',
@@ -64,7 +59,10 @@ export const governCommands: readonly CommandDefinition[] = [
           'remove this deployer from every policy that covers the namespace; repeat for several',
           collect,
         )
-        .option(...passkeysFlag)
+        .option(
+          '--passkeys <n>',
+          'let this many approvals of a change come from passkeys on the voting page, or 0 for none (default: as before, or 0)',
+        )
         .option('--no-require-reason', 'no longer require a reason')
         // Scripts of the last release may give this flag. What it asked for is now the only behaviour.
         .addOption(new Option('--keep-rules').hideHelp())
