@@ -29,7 +29,7 @@ const FILE_SHARDS = {
   platform: testFiles('cluster/platform/*'),
   life: testFiles('cluster/life/{brief,deadlines,long,shared}'),
   'pull-request': testFiles('cluster/pull-request/*'),
-  observer: testFiles('cluster/{lying-observed,mirrors,replicas/observers,vanished,histories/*,year/*}'),
+  observer: testFiles('cluster/{lying-observed,observers/*,replicas/observers,histories/*,year/*}'),
   clients: testFiles('fault/page', 'cli/commands', 'cluster/{logins/*,peers,playground}', 'tools/{build,cluster}'),
   packages: testFiles('install/{alerts,chart-objects,init,installer,package,release}'),
   kubelet: testFiles('install/{chart,founding,helm-hook,port,production,replicas,store,trial}'),

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { installArguments } from '../../tools/playground/hooks.ts';
-import { putConfigMapIntoEtcd } from './harness/etcd.ts';
-import { call, createConfigMap, proposalOf } from './harness/objects.ts';
-import { withPlayground } from './harness/with-playground.ts';
+import { installArguments } from '../../../tools/playground/hooks.ts';
+import { putConfigMapIntoEtcd } from '../harness/etcd.ts';
+import { call, createConfigMap, proposalOf } from '../harness/objects.ts';
+import { withPlayground } from '../harness/with-playground.ts';
 
 const MIRRORS = '/apis/kubectl-chain.dev/v1alpha1';
 const SOON = { timeout: 90_000, interval: 500 };

@@ -1,12 +1,12 @@
 /** Fields and objects that vanish without a record. Each test continues where the one before ended. */
 import { expect, test } from 'vitest';
-import { openDatabase } from '../../src/db/index.ts';
-import type { Hash } from '../../src/types/brand.ts';
-import { compactEtcdAndCaches, deleteFromEtcd } from './harness/etcd.ts';
-import { allFindings, openFindings } from './harness/findings.ts';
-import { asAdmin, call, proposalOf, type KubeObject } from './harness/objects.ts';
-import { gapsSince, untilHealthy } from './harness/replicas.ts';
-import { withCompany } from './harness/with-playground.ts';
+import { openDatabase } from '../../../src/db/index.ts';
+import type { Hash } from '../../../src/types/brand.ts';
+import { compactEtcdAndCaches, deleteFromEtcd } from '../harness/etcd.ts';
+import { allFindings, openFindings } from '../harness/findings.ts';
+import { asAdmin, call, proposalOf, type KubeObject } from '../harness/objects.ts';
+import { gapsSince, untilHealthy } from '../harness/replicas.ts';
+import { withCompany } from '../harness/with-playground.ts';
 
 const WAIT = { timeout: 90_000, interval: 500 };
 const LONG = { timeout: 400_000 };
