@@ -21,9 +21,11 @@ export const lockedView = (): View => ({
 const tryAgain = (): Content => markup`<button class="primary" data-action="reload">Try again</button>`;
 
 /** The server must not tell a code to whoever has the link, so only the device that used the link remembers it. */
-const earlierCode = (): Content => markup`<div id="earlier-code" hidden>
-  <p>You have used this link on this device. Your code is:</p>
+const earlierCode = (): Content => markup`<div id="earlier-code" class="card" hidden>
+  ${headline('done', 'You have already used this link')}
+  <p>The passkey that you created on this device has the code:</p>
   <p id="code" class="code"></p>
+  ${listLink()}
 </div>`;
 
 const FAILURES = {
@@ -35,7 +37,7 @@ const FAILURES = {
   'bad-link': {
     title: 'This link cannot be used',
     advice: markup`A link works once, and only for a limited time. Ask for a new invitation, or run <code>kubectl chain keys passkey</code> again. If somebody else may have used your link, tell the member who sent it.`,
-    next: earlierCode,
+    next: () => false,
   },
   unreachable: {
     title: 'The page cannot reach the chain',
@@ -54,12 +56,13 @@ export function failureView({ cause, detail }: FailureScreen): View {
   const { title, advice, next } = FAILURES[cause];
   return {
     title,
-    body: markup`<div class="card">
+    body: markup`<div id="failure" class="card">
       ${headline('attention', title)}
       ${detail !== undefined && markup`<p class="box sentence">${detail}</p>`}
       <p>${advice}</p>
       ${next()}
       ${feedback()}
-    </div>`,
+    </div>
+    ${cause === 'bad-link' && earlierCode()}`,
   };
 }

@@ -52,7 +52,7 @@ export function pageHtml(site: Site, screen: Screen): string {
     </head>
     <body>
       <noscript><p class="box warning">Passkeys need JavaScript. Turn it on for this page, and reload.</p></noscript>
-      <div id="screen" data-kind=${screen.kind} data-version=${'version' in screen && screen.version}>
+      <div id="screen" data-kind=${screen.kind} data-version=${'version' in screen ? screen.version : undefined}>
         ${banner(site)}
         <main>${body}</main>
       </div>

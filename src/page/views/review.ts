@@ -9,11 +9,13 @@ import type { ReviewScreen, Voting } from './screen.ts';
 
 const VOTED = { approve: 'You approved it.', reject: 'You rejected it.', abstain: 'You abstained.' };
 
-/** A review points to the flag --full, and the page has a link in its place. Other people's text is left as it is. */
-const withoutFlag = (review: Review): Review =>
-  JSON.parse(JSON.stringify(review), (_key, part: Part | null) =>
+/** A review points to the flag --full, for which the page has a link, and to the page itself. Other people's text is left as it is. */
+function forPage(review: Review): Review {
+  const heading = { ...review.heading, fields: review.heading.fields.filter(({ kind }) => kind !== 'voting-page') };
+  return JSON.parse(JSON.stringify({ ...review, heading }), (_key, part: Part | null) =>
     part?.type === 'words' ? { ...part, value: part.value.replaceAll('--full', '"Show all"') } : part,
   ) as Review;
+}
 
 export function reviewView({ id, review, voting, shown }: ReviewScreen): View {
   const path = `/proposals/${id}`;
@@ -27,15 +29,16 @@ export function reviewView({ id, review, voting, shown }: ReviewScreen): View {
         <p><b>This proposal has changed while you had it open.</b> Nothing was signed. Read the new version below before you vote.</p>
         <button data-action="continue">Continue with the new version</button>
       </div>
-      ${state !== 'OPEN' && markup`<p class="box outcome">This proposal is <b>${state.toLowerCase()}</b>.</p>`}
-      ${reviewHtml(withoutFlag(review))}
+      ${state !== 'OPEN' && markup`<p class="box">This proposal is <b>${state.toLowerCase()}</b>. ${!canVote && voting.voted && VOTED[voting.voted]}</p>`}
+      ${state === 'OPEN' && !canVote && markup`<div class="box">${standing(voting)}</div>`}
+      ${reviewHtml(forPage(review))}
       <p class="column">
         <a id="folding" data-action="follow" href=${review.isFull ? path : `${path}?full`}>${review.isFull ? 'Show less' : 'Show all'}</a>
       </p>
       <section id="vote" class=${canVote && state === 'OPEN' ? 'vote sticky' : 'vote'} aria-label="Your vote" data-shown=${shown} data-terms=${review.termsHash ?? ''}>
         <div class="column">
           <p id="updated" class="faint" hidden>There is news since you opened this proposal. The review above is up to date.</p>
-          ${standing(voting)}${feedback()}${canVote ? choices(id, canApprove, canReject) : listLink()}
+          ${canVote && standing(voting)}${feedback()}${canVote ? choices(id, canApprove, canReject) : listLink()}
         </div>
       </section>`,
   };

@@ -16,15 +16,20 @@ export function reviewHtml(review: Review): Content {
   const outcome = configuration.length === 0 ? undefined : outcomeText(proposal?.state);
   const rightsRows = rights.filter(({ statements }) => statements.length > 0);
   const texts = (remarks: readonly { readonly text: Text }[]): readonly Text[] => remarks.map(({ text }) => text);
+  // The rules of the vote are the same in most reviews, and would push the diff off a small screen.
+  const { facts = [], rules = [] } = Object.groupBy(heading.fields, ({ kind }) =>
+    kind === 'policy' || kind === 'passkeys' ? 'rules' : 'facts',
+  );
   return markup`<article class="review">
     ${headingHtml(review)}
     ${list('warnings', texts(context))}
     ${part('Risks', risksHtml(review.risks))}
     ${part('Weakenings', weakeningsHtml(configuration))}
-    ${part('About this proposal', definitions(heading.fields.map(({ label, text }) => [label, [text]])))}
+    ${part('About this proposal', fieldsHtml(facts))}
     ${part('Reasons and comments', [...heading.longReasons.map(quotation), ...comments.map((one) => commentHtml(one, proposal?.electors))])}
     ${part('Changes', [...changesHtml(review), ...paragraph(heading.unlisted), ...paragraph(outcome), ...configuration.map(configurationHtml)])}
     ${part('What the approval allows', definitions(rightsRows.map(({ label, statements }) => [label, texts(statements)])))}
+    ${part('Who decides', fieldsHtml(rules))}
     ${part('Not checked', list('warnings', texts(unchecked)))}
     ${part('Notes', list('notes', texts(notes)))}
   </article>`;
@@ -45,6 +50,9 @@ function definitions(rows: readonly (readonly [term: string, texts: readonly Tex
   const entries = rows.map(([term, texts]) => markup`<dt>${term}</dt>${texts.map((text) => markup`<dd>${text}</dd>`)}`);
   return rows.length === 0 ? [] : [markup`<dl>${entries}</dl>`];
 }
+
+const fieldsHtml = (fields: Review['heading']['fields']): Blocks =>
+  definitions(fields.map(({ label, text }) => [label, [text]]));
 
 const quotation = (text: Content): Content => markup`<blockquote>${text}</blockquote>`;
 

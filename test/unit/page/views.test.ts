@@ -52,6 +52,11 @@ test('every screen loads exactly the assets, and has no inline script or style',
   }
 });
 
+test('only the list and a review have a version, so the script follows no other screen', () => {
+  const followed = screensWith('x').filter((screen) => htmlOf(screen).includes('data-version'));
+  expect(followed.map(({ kind }) => kind)).toEqual(['waiting', 'review']);
+});
+
 test.each<[Voting, readonly string[], readonly string[]]>([
   [{}, ['reject', 'approve'], []],
   [{ approveRefusal: 'why-cap' }, ['reject'], ['cap']],

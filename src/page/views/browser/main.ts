@@ -62,9 +62,11 @@ async function openLink(): Promise<void> {
   write('progress', 'Checking your link…');
   show(await request<Document>('/enrol/open', { link: link() }));
   const code = storage()?.getItem(codeKey());
-  if (!code) return;
+  if (!code || byId('earlier-code') === null) return;
   write('code', code);
+  byId('failure')?.remove();
   reveal('earlier-code');
+  focusTitle();
 }
 
 async function enrol(button: HTMLElement): Promise<void> {

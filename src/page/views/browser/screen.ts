@@ -44,8 +44,9 @@ export function arrange(): void {
   if (reason !== null) reason.value = draft.reason;
   const isRejecting = draft.isOpen && reason !== null;
   reveal('changed', hasNewTerms());
-  reveal('choices', !hasNewTerms() && !isRejecting);
-  reveal('rejection', !hasNewTerms() && isRejecting);
+  reveal('vote', !hasNewTerms());
+  reveal('choices', !isRejecting);
+  reveal('rejection', isRejecting);
   if (!hasPasskeys() && document.querySelector('button.primary:not([data-action=reload])')) report(new DOMException());
 }
 
