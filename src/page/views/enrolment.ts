@@ -1,7 +1,7 @@
 /** The screens between a link for enrolment and the code of the new passkey. */
 import { allOf } from '../../codec/english.ts';
 import { markup } from '../../text/html.ts';
-import { feedback, headline, listLink, type View } from './parts.ts';
+import { ADD_PASSKEY, feedback, headline, listLink, type View } from './parts.ts';
 import type { EnrolledScreen, EnrolScreen } from './screen.ts';
 
 export const openingLinkView = (): View => ({
@@ -41,7 +41,7 @@ export function enrolledView({ member, code, invitation }: EnrolledScreen): View
           ${headline('locked', 'Confirm it in your terminal')}
           <p>Your terminal now shows a code. Confirm it there only if it is this one:</p>
           ${codeHtml}
-          <p class="faint">If the codes differ, or the command has ended, run <code>kubectl chain keys passkey</code> again.</p>
+          <p class="faint">If the codes differ, or the command has ended, run ${ADD_PASSKEY} again.</p>
         </div>
         <div id="confirmed" class="card" hidden>
           ${headline('done', 'Your passkey is ready')}

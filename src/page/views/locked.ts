@@ -1,6 +1,6 @@
 /** The screens that stand in for a proposal: before the login, and when it cannot be shown. */
 import { markup, type Content } from '../../text/html.ts';
-import { feedback, headline, listLink, type View } from './parts.ts';
+import { ADD_PASSKEY, feedback, headline, listLink, type View } from './parts.ts';
 import type { FailureScreen } from './screen.ts';
 
 export const lockedView = (): View => ({
@@ -12,7 +12,7 @@ export const lockedView = (): View => ({
     ${feedback()}
     <details>
       <summary>No passkey yet, or a new telephone?</summary>
-      <p>If you vote in a terminal, run <code>kubectl chain keys passkey</code> there, and open its link on this device.</p>
+      <p>If you vote in a terminal, run ${ADD_PASSKEY} there, and open its link on this device.</p>
       <p>Otherwise, ask a member to send you an invitation.</p>
     </details>
   </div>`,
@@ -36,7 +36,7 @@ const FAILURES = {
   },
   'bad-link': {
     title: 'This link cannot be used',
-    advice: markup`A link works once, and only for a limited time. Ask for a new invitation, or run <code>kubectl chain keys passkey</code> again. If somebody else may have used your link, tell the member who sent it.`,
+    advice: markup`A link works once, and only for a limited time. Ask for a new invitation, or run ${ADD_PASSKEY} again. If somebody else may have used your link, tell the member who sent it.`,
     next: () => false,
   },
   unreachable: {

@@ -1,5 +1,8 @@
 /** What several screens share. The script finds elements by their ids, and buttons by their `data-action`. */
 import { markup, type Content } from '../../text/html.ts';
+import { command } from '../../text/sentence.ts';
+
+export const ADD_PASSKEY = command('kubectl chain keys passkey');
 
 export interface View {
   /** For the browser's tab and history. It contains nobody else's text. */
@@ -18,7 +21,7 @@ export const headline = (emblem: Emblem, title: Content): Content =>
 export const feedback = (): Content => markup`<p id="progress" class="faint" role="status"></p>
   <p id="problem" class="box danger" role="alert"></p>
   <div id="other-browser" class="box" hidden>
-    <p>Passkeys do not work in the browser that is built into some chat and mail apps. Choose <b>Open in browser</b> in the app's menu, or paste the link into Safari, Chrome or Firefox.</p>
+    <p>Were you not asked for a passkey? Some chat and mail apps block them. Choose <b>Open in browser</b> in the app's menu, or paste the link into your browser.</p>
     <button data-action="copy-link">Copy the link</button>
   </div>`;
 

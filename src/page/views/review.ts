@@ -3,16 +3,21 @@ import { reviewHtml } from '../../review/html/review.ts';
 import type { Review } from '../../review/review.ts';
 import { REASON_MAX } from '../../schema/limits.ts';
 import { markup, type Content } from '../../text/html.ts';
-import { plainText, type Part } from '../../text/sentence.ts';
+import { plainText, say, type Part } from '../../text/sentence.ts';
 import { feedback, listLink, type View } from './parts.ts';
 import type { ReviewScreen, Voting } from './screen.ts';
 
 const VOTED = { approve: 'You approved it.', reject: 'You rejected it.', abstain: 'You abstained.' };
 
-/** A review points to the flag --full, for which the page has a link, and to the page itself. Other people's text is left as it is. */
+const NO_CLUSTER = say`this page never reads the cluster, so nothing was compared with its objects`;
+
+/** A review is worded for a terminal: it points to the flag --full, and to this page. Other people's text is left as it is. */
 function forPage(review: Review): Review {
   const heading = { ...review.heading, fields: review.heading.fields.filter(({ kind }) => kind !== 'voting-page') };
-  return JSON.parse(JSON.stringify({ ...review, heading }), (_key, part: Part | null) =>
+  const unchecked = review.unchecked.map((one) =>
+    one.kind === 'cluster-not-read' ? { ...one, text: NO_CLUSTER } : one,
+  );
+  return JSON.parse(JSON.stringify({ ...review, heading, unchecked }), (_key, part: Part | null) =>
     part?.type === 'words' ? { ...part, value: part.value.replaceAll('--full', '"Show all"') } : part,
   ) as Review;
 }

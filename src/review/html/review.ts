@@ -2,7 +2,7 @@
 import { objectNames } from '../../client/sentences/objects.ts';
 import { counted } from '../../codec/english.ts';
 import { markup, withBreaks, type Content } from '../../text/html.ts';
-import type { Text } from '../../text/sentence.ts';
+import { plainText, utcMinute, type Text } from '../../text/sentence.ts';
 import { notesOf, outcomeText, ratifiedCounts, type ChangeReview } from '../configuration/change-review.ts';
 import type { Section } from '../objects/section.ts';
 import { commentTitle, type CommentJson } from '../proposal/comments.ts';
@@ -25,11 +25,11 @@ export function reviewHtml(review: Review): Content {
     ${list('warnings', texts(context))}
     ${part('Risks', risksHtml(review.risks))}
     ${part('Weakenings', weakeningsHtml(configuration))}
-    ${part('About this proposal', fieldsHtml(facts))}
+    ${part('About this proposal', fieldsHtml(facts, review.isFull))}
     ${part('Reasons and comments', [...heading.longReasons.map(quotation), ...comments.map((one) => commentHtml(one, proposal?.electors))])}
     ${part('Changes', [...changesHtml(review), ...paragraph(heading.unlisted), ...paragraph(outcome), ...configuration.map(configurationHtml)])}
     ${part('What the approval allows', definitions(rightsRows.map(({ label, statements }) => [label, texts(statements)])))}
-    ${part('Who decides', fieldsHtml(rules))}
+    ${part('Who decides', fieldsHtml(rules, review.isFull))}
     ${part('Not checked', list('warnings', texts(unchecked)))}
     ${part('Notes', list('notes', texts(notes)))}
   </article>`;
@@ -51,8 +51,19 @@ function definitions(rows: readonly (readonly [term: string, texts: readonly Tex
   return rows.length === 0 ? [] : [markup`<dl>${entries}</dl>`];
 }
 
-const fieldsHtml = (fields: Review['heading']['fields']): Blocks =>
-  definitions(fields.map(({ label, text }) => [label, [text]]));
+/** These contain nobody else's text. */
+const TIME_FIELDS = new Set(['opened', 'voting-until', 'valid-until', 'rejected-until', 'takes-effect']);
+
+const shortTimes = (text: string): string =>
+  text.replaceAll(/\d{4}-[\d-]+T[\d:.]+Z/g, (value) => utcMinute({ type: 'time', value }) ?? value);
+
+const fieldsHtml = (fields: Review['heading']['fields'], isFull: boolean): Blocks =>
+  definitions(
+    fields.map(({ kind, label, text }) => [
+      label,
+      [!isFull && TIME_FIELDS.has(kind) ? shortTimes(plainText(text)) : text],
+    ]),
+  );
 
 const quotation = (text: Content): Content => markup`<blockquote>${text}</blockquote>`;
 
@@ -78,7 +89,7 @@ function worstHtml(risks: readonly Risk[]): Content {
 }
 
 const commentHtml = (comment: CommentJson, electors?: readonly string[]): Content => [
-  paragraph(commentTitle(comment, electors)),
+  paragraph(commentTitle({ ...comment, time: shortTimes(comment.time) }, electors)),
   comment.text !== null && quotation(withBreaks(comment.text)),
 ];
 
