@@ -32,6 +32,9 @@ const kubectl = async (user: string, line: string, stdin = ''): Promise<string> 
   (await world.playground.kubectl(user, ['--namespace=shop', ...line.split(' ')], { stdin })).shown;
 const run = async (line: string, stdin = ''): Promise<string> =>
   (await world.playground.chain('alice', [...line.split(' '), '--context=alice'], { stdin })).shown;
+/** For the commands that take no key. */
+const read = async (line: string): Promise<string> =>
+  (await world.playground.chain(null, [...line.split(' '), '--context=alice'])).shown;
 
 async function decide(line: string): Promise<string> {
   const shown = await run(`propose ${line} --yes`);
@@ -58,8 +61,10 @@ test('P1 drift is still corrected after the handover, and CRDs need the committe
   expect(JSON.stringify(shown)).not.toContain('"policy":"shop"');
   expect(await openFindings(world.committee.reader)).toEqual([]);
 
-  expect(await run('who-can shop')).toMatch(/^Owner +team pay: bob and carol$/m);
-  expect(await run('check -o=name')).not.toMatch(/layer\/(committee|teams)/);
+  expect(await read('who-can shop')).toMatch(/^Owner +team pay: bob and carol$/m);
+  const layers = await read('check -o=name');
+  expect(layers).toMatch(/^layer\//m);
+  expect(layers).not.toMatch(/layer\/(committee|teams)/);
   const report = await run(`report --since=${since} -o=jsonl`);
   expect(report).toContain('"level":"green"');
   expect(report).toMatch(/"committees":\[\{"org":"acme".*"owners":\[\{"team":"pay"/);
