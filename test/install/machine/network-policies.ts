@@ -9,6 +9,7 @@ import type { Json, JsonObject } from '../../../src/types/json.ts';
 import type { Machine } from './machine.ts';
 
 const WATCHED = { pods: '/api/v1/pods', policies: '/apis/networking.k8s.io/v1/networkpolicies' };
+const KUBELET = '10.244.0.1/32';
 const EMPTY_TABLE = 'table ip policies\ndelete table ip policies\n';
 
 export interface Quirks {
@@ -50,6 +51,14 @@ function conditionsOf(rule: Json, pod: Json, pods: readonly Json[], ignoresBlock
   );
 }
 
+/** Real drivers let the kubelet through, which would otherwise restart a pod after a minute. Here it has the API server's address, so only its port is opened. */
+function livenessRules(pod: Json): readonly Json[] {
+  return listAt(pod, 'spec', 'containers').flatMap((container) => {
+    const port = at(container, 'livenessProbe', 'httpGet', 'port');
+    return port === undefined ? [] : [{ from: [{ ipBlock: { cidr: KUBELET } }], ports: [{ port }] }];
+  });
+}
+
 function rulesOf(
   all: readonly Json[],
   policies: readonly Json[],
@@ -70,8 +79,9 @@ function rulesOf(
     const admitted = applying
       .flatMap((policy) => listAt(policy, 'spec', 'ingress'))
       .flatMap((rule) => conditionsOf(rule, pod, pods, ignoresBlocks));
+    const probed = livenessRules(pod).flatMap((rule) => conditionsOf(rule, pod, pods, false));
     const known = cutsConnections ? 'ct direction reply' : 'ct state established,related';
-    return [...[known, ...admitted].map((condition) => `${condition} accept`), 'drop'].map(
+    return [...[known, ...admitted, ...probed].map((condition) => `${condition} accept`), 'drop'].map(
       (rule) => `ip daddr ${addressOf(pod)} ${rule}`,
     );
   });
