@@ -30,7 +30,12 @@ const FILE_SHARDS = {
   life: testFiles('cluster/life/{brief,deadlines,long,shared}'),
   'pull-request': testFiles('cluster/pull-request/*'),
   observer: testFiles('cluster/{lying-observed,observers/*,replicas/observers,histories/*,year/*}'),
-  clients: testFiles('fault/page', 'cli/commands', 'cluster/{logins/*,peers,playground}', 'tools/{build,cluster}'),
+  clients: testFiles(
+    'fault/page',
+    'cli/commands',
+    'cluster/{logins/*,page/*,peers,playground}',
+    'tools/{build,cluster}',
+  ),
   packages: testFiles('install/{alerts,chart-objects,init,installer,package,release}'),
   kubelet: testFiles('install/{chart,founding,helm-hook,port,production,replicas,store,trial}'),
   volumes: testFiles('install/{backup,replicas-helm,replicas-scale,upload}'),

@@ -94,6 +94,16 @@ export function writePrivately(file: string, content: string | Uint8Array): void
   }
 }
 
+/** A file to send to others. */
+export function writePublicly(file: string, text: string): void {
+  try {
+    mkdirSync(dirname(file), { recursive: true });
+    replaceDurableFile(file, text, 0o644);
+  } catch (cause) {
+    throw new ChainError('CLI_FILE', { file, reason: (cause as Error).message }, { cause });
+  }
+}
+
 export function isEndpoint(text: string): boolean {
   return URL.canParse(text) && new URL(text).protocol === 'https:';
 }

@@ -21,13 +21,13 @@ import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { wait } from '../../core/proposals/wait.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
-import { homeFolder } from '../../core/terminal/home.ts';
+import { homeFolder, writePublicly } from '../../core/terminal/home.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { bindObservers, createHooks, failoverImage, hostAccess } from './cluster-side.ts';
 import { planEnlistment, type EnlistPlan } from './enlist-plan.ts';
 import { invitationText, readInvitation, readRequest, refuse, sealSecrets, type Request } from './exchange.ts';
-import { checkedLabel, defaultImage, writePublicly } from './layout.ts';
+import { checkedLabel, defaultImage } from './layout.ts';
 import { withoutOutput } from './prepare.ts';
 import { liveProposals, liveProposalWith, proposalWith } from '../../../../src/review/configuration/live-proposals.ts';
 

@@ -8,6 +8,7 @@ import { documentOf } from '../../../../src/review/chain/state-documents.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { loadProposals } from '../../../../src/review/proposal/proposal.ts';
+import { writePublicly } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import {
   checkReachable,
@@ -18,7 +19,6 @@ import {
   type Invitation,
   type Request,
 } from './exchange.ts';
-import { writePublicly } from './layout.ts';
 
 /** Throws CLI_FOUNDING. */
 export function acceptedInvitation({ home, chain }: Session): Invitation {

@@ -1,8 +1,6 @@
 /** Names and addresses of a chain from `init`, and what this machine remembers between the steps. */
-import { globSync, mkdirSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { replaceDurableFile } from '../../../../src/files/durable-file.ts';
+import { globSync } from 'node:fs';
+import { join } from 'node:path';
 import { LABEL_PATTERN } from '../../../../src/schema/scalars.ts';
 import { version } from '../../../../src/version.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
@@ -73,16 +71,6 @@ export const preparedNodes = (home: string): readonly PreparedNode[] =>
 
 export const rememberNode = (home: string, node: PreparedNode): void =>
   writePrivately(preparedFile(home, node.settings.org), JSON.stringify(node));
-
-/** A file to send to others. */
-export function writePublicly(file: string, text: string): void {
-  try {
-    mkdirSync(dirname(file), { recursive: true });
-    replaceDurableFile(file, text, 0o644);
-  } catch (cause) {
-    throw new ChainError('CLI_FILE', { file, reason: (cause as Error).message }, { cause });
-  }
-}
 
 /** What the genesis asks of a node. */
 export interface Duties {
