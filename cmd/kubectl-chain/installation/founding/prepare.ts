@@ -14,7 +14,7 @@ import { checkedRoles, generateKey } from '../../keys/key-files.ts';
 import { cometbftPortFrom, podWebhookPort } from '../node/objects/parts.ts';
 import { isOpenShift } from '../node/plan.ts';
 import type { GlobalOptions, KeyOptions } from '../../core/output/options.ts';
-import { homeFolder, keysFolder } from '../../core/terminal/home.ts';
+import { homeFolder, keysFolder, writePublicly } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { refuse, requestText, type Founder } from './exchange.ts';
@@ -26,7 +26,6 @@ import {
   namespaceOf,
   preparedNode,
   rememberNode,
-  writePublicly,
   type PreparedNode,
 } from './layout.ts';
 import { grantedRoles, type RoleOptions } from './people.ts';
