@@ -126,7 +126,7 @@ describe('a repair during an outage', () => {
     expect(summary.occurrences).toContainEqual({ kind: 'finding', category: 'finding', count: 1, unresolved: 0 });
     expect((await world.run('report')).out).toContain('2 changes that bypassed the gate (ratified afterwards)');
     expect((await world.run('report', '-o=csv')).out).toMatch(
-      /,deployments.apps\/web,unknown,,INC-5,.*ratified on .* by alpha\/ann, beta\/ann, gamma\/ann .*,1,,,,\r\n/,
+      /,deployments.apps\/web,unknown,,INC-5,.*ratified on .* by alpha\/ann, beta\/ann, gamma\/ann .*,1,,,,,\r\n/,
     );
 
     const flags = [`--as-of=${now(audited)}`, '-o=html', `--key=${keyFile(world, 'ann of alpha')}`];
