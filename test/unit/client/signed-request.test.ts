@@ -12,7 +12,7 @@ import { hashOf, signerOf } from '../state-machine/test-chain.ts';
 
 const signer = signerOf('ann of alpha');
 const ann = { org: 'alpha' as OrgId, member: 'ann', signer };
-const member = { name: 'ann', key: signer.publicKey } as unknown as Member;
+const member: Member = { name: 'ann', key: signer.publicKey, roles: ['member'] };
 const own = hashOf('certificate of alpha');
 const trust = (audiences: readonly Hash[], nowMs = 1_000_000) => ({
   chain: hashOf('chain'),
@@ -87,6 +87,20 @@ test("P5: naming the member's key is not enough without its signature", () => {
   };
   const forged = signRequest({ kind: 'body-request', hash: hashOf('body') }, hashOf('chain'), posing, 1_000_000, own);
   expectCode('API_UNAUTHORIZED', () => openRequest(forged, 'body-request', trust([own])));
+});
+
+test('P5: the page reads only in the name of a member, and nobody else can', () => {
+  const page = { ...trust([own]), member: (): Member => ({ ...member, roles: ['page'] }) };
+  const forBob = signRequest(
+    { kind: 'body-request', hash: own },
+    hashOf('chain'),
+    { ...ann, for: 'bob' },
+    1_000_000,
+    own,
+  );
+  expect(openRequest(forBob, 'body-request', page).content.for).toBe('bob');
+  expectCode('API_UNAUTHORIZED', () => openRequest(request(own), 'body-request', page));
+  expectCode('API_UNAUTHORIZED', () => openRequest(forBob, 'body-request', trust([own])));
 });
 
 test.each([

@@ -53,7 +53,7 @@ describe('the report', () => {
     expect(summary.verdict.notes.join()).toContain(PHRASE);
     const printed = async (format: string) => (await audited.world.run('report', `-o=${format}`)).out;
     expect(await printed('table')).toMatch(new RegExp(`1 change by ${PHRASE}[^]*deployments.*${PHRASE}`));
-    expect(await printed('csv')).toContain(`,no,,,,,${PHRASE},,\r\n`);
+    expect(await printed('csv')).toContain(`,no,,,,,${PHRASE},,,\r\n`);
     expect(await printed('html')).toContain(`no second person: ${PHRASE}`);
   });
 
@@ -104,7 +104,7 @@ describe('the report', () => {
       writeFileSync(file, edit((await world.run('report', ...flags)).out));
       return (await world.run('report', ...flags, `--verify=${file}`)).out;
     };
-    const withoutNewColumns = (text: string): string => text.replaceAll(/(,[^,\r]*){3}\r\n/g, '\r\n');
+    const withoutNewColumns = (text: string): string => text.replaceAll(/(,[^,\r]*){4}\r\n/g, '\r\n');
     const overstated = (text: string): string => text.replace(/(alpha\/eve.*),no,/, '$1,yes,');
     release({ user: 'ci' }, 'bob');
     expect(await verdict(withoutNewColumns)).toMatch(/^MATCH/);
@@ -121,7 +121,7 @@ describe('the report', () => {
     const file = join(world.home, 'report');
     const flags = [`--as-of=${new Date(chain.nowMs).toISOString()}`, `-o=${format}`];
     const { out } = await world.run('report', ...flags);
-    const earlier = out.replaceAll(/(,[^,\r]*){3}\r\n/g, '\r\n').replace('add team shop', 'team-put shop');
+    const earlier = out.replaceAll(/(,[^,\r]*){4}\r\n/g, '\r\n').replace('add team shop', 'team-put shop');
     const verdict = async (text: string): Promise<string> => {
       writeFileSync(file, text);
       return (await world.run('report', ...flags, `--verify=${file}`)).out;

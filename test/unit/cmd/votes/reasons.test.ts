@@ -155,7 +155,7 @@ test('propose govern adds, keeps, changes and removes the pattern, and the revie
   expect(added).toContain(`needs ${NEEDS}`);
   expect(added).not.toContain('Weakenings');
   await govern('--deployer bob');
-  expect((await world.run('policies')).out).toMatch(/REASON\n[^]*\nshop .* SHOP-\[0-9\]\+\n/);
+  expect((await world.run('policies')).out).toMatch(/REASON\nshop .* SHOP-\[0-9\]\+\n/);
   expect((await as('ann', 'propose govern shop --replace --dry-run')).err).toContain(`no longer needs ${NEEDS}`);
   expect(await govern('--require-reason SHOP')).toMatch(/Weakenings:\n.*different reasons are accepted/);
   expect(await govern('--no-require-reason')).toMatch(/Weakenings:\n.*no longer needs a reason/);
