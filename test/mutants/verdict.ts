@@ -27,7 +27,7 @@ const reasonCharsMax = 300;
  */
 const assertions: readonly RegExp[] = [
   /^AssertionError\b/,
-  /^Error: (?:promise (?:resolved|rejected)|expected)\b[\s\S]*_Assertion\b/,
+  /^Error: (?:promise (?:resolved|rejected)|expected)\b[\s\S]*\bat Assertion\./,
   /^Error: Property failed after \d+ tests[\s\S]*\nGot (?:AssertionError\b|error: [^\n]*\n\s+at [^\n]*\/test\/)/,
   /^Error: (?!Property failed)[^\n]*\n\s+at [^\n]*\/test\/(?!mutants\/)/,
 ];

@@ -64,8 +64,8 @@ describe('a fault counts as caught', () => {
 
   it.each([
     ['an assertion', `AssertionError: expected 1 to be 2${here}`],
-    ['an assertion about a promise', `Error: promise resolved "undefined" instead of rejecting\n    at _Assertion.f`],
-    ['an assertion about an error', `Error: expected ChainError: full to match object\n    at _Assertion.f`],
+    ['an assertion about a promise', `Error: promise resolved "undefined" instead of rejecting\n    at Assertion.f`],
+    ['an assertion about an error', `Error: expected ChainError: full to match object\n    at Assertion.f`],
     [
       'a property',
       `Error: Property failed after 2 tests\nCounterexample: [0]\n\nGot AssertionError: expected 1${here}`,

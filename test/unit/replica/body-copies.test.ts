@@ -83,7 +83,9 @@ test('bodies travel in batches, and the largest ones arrive too', async () => {
   const [a, b] = await pair();
   const large = [await a.write(Buffer.alloc(15 * 2 ** 20, 'x')), await a.write(Buffer.alloc(2 * 2 ** 20, 'y'))];
   const hashes = [...large, ...(await many(a, 300))];
+  // `share` waits for only three seconds, and a busy machine needs longer for these.
   await a.copies.share();
+  await until(() => hashes.every((hash) => b.store.bodyInfo(hash) !== undefined));
   expect(hashes.filter((hash) => b.store.getBody(hash) === undefined)).toEqual([]);
   expect(a.asked.filter((ask) => ask === 'bodies')).toHaveLength(7);
 });
