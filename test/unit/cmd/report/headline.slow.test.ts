@@ -106,7 +106,7 @@ describe('in one company', () => {
       "git.example/7?a='b' at cccccccccccc (according to the proposer)",
     );
     expect((await world.run('report', '-o=csv')).out).toMatch(
-      /stated by the proposer[^]*,yes,https:\/\/git.example\/7\S*,c{40},,,,,\r/,
+      /stated by the proposer[^]*,yes,https:\/\/git.example\/7\S*,c{40},,,,,,\r/,
     );
   });
 
