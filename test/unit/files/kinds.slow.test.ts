@@ -67,7 +67,7 @@ interface Kind {
 const proposed =
   (what: string, where = world) =>
   async (file: string) => {
-    const { code, err } = await where.run('propose', what, '-f', file, '--dry-run', '--key', key);
+    const { code, err } = await where.run('propose', ...what.split(' '), '-f', file, '--dry-run', '--key', key);
     return code === 0 ? err : `${code} ${err.replaceAll(file, 'FILE')}`;
   };
 const document = (kind: string, spec: object, more: object = {}): string =>
@@ -81,6 +81,9 @@ const proposal = (what: string, sample: string, where = world): Kind => ({
 const member = { name: 'zoe', key: signerOf('zoe').publicKey, roles: ['member'] as const };
 const memberDescriptor = Buffer.from(
   signMemberDescriptor({ org: 'beta' as OrgId, member }, signerOf('zoe')),
+).toString();
+const pageDescriptor = Buffer.from(
+  signMemberDescriptor({ org: 'alpha' as OrgId, member: { ...member, roles: ['page'] } }, signerOf('zoe')),
 ).toString();
 const nodeDescriptor = descriptorOf(validatorOf('epsilon'));
 const descriptorFile = join(world.home, 'epsilon.json');
@@ -125,6 +128,10 @@ const kinds: Readonly<Record<string, Kind>> = {
     },
   },
   'descriptor of a member': proposal('member', `${memberDescriptor}\n`),
+  'descriptor of a page': {
+    ...proposal('page', `${pageDescriptor}\n`),
+    read: proposed('page https://vote.example'),
+  },
   'descriptor of a node': proposal('validator', nodeDescriptor),
   'descriptors, to a node': {
     flags: ['--member', '--descriptor'],
