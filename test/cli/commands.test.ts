@@ -174,6 +174,8 @@ describe('the configuration', () => {
   server('alice', 'chain-node page --config page.yaml', /the page is listening/);
   step('alice', 'kubectl chain keys passkey', /no voting page is registered/, REFUSED);
   step('bob', 'kubectl chain members export | tee people.yaml', /committee: \[alice, bob, carol\]/);
+  step('bob', "grep -o 'user: .*' people.yaml | cut -d' ' -f2 | kubectl chain members sync -f - --dry-run", /0 missing \(dry run\)/);
+  step('bob', 'kubectl chain propose step-in nobody --for 4h --reason INC-7', /no team.* nobody|nobody.* not/, REFUSED);
   step('bob', 'kubectl chain propose people -f people.yaml --check', /the chain matches the file/);
   step('bob', 'kubectl chain propose params -f params.yaml', PROPOSED, CONFIRMS);
   step('carol', 'kubectl chain drill', PROPOSED, CONFIRMS);
