@@ -693,7 +693,7 @@ test('check counts an upload only if it has delivered an archive, recently and w
     state: 'done',
     summary: 'Backups are arriving at :s3,secret_access_key=***:bucket.',
   });
-  expect(await item(4 * 3_600_000)).toMatchObject(failing(/for 4h/));
+  expect(await item(4 * 3_600_000)).toMatchObject(failing(/not been uploaded since 20/));
   await change(namespace, 'set', 'backup.upload.podLabels.team=a');
   expect(await item()).toMatchObject({ state: 'untried' });
 });
