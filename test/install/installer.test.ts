@@ -688,12 +688,18 @@ test('check counts an upload only if it has delivered an archive, recently and w
   expect(await item(1_200_000)).toMatchObject(failing(/has not started for 20m/));
   await run('empty', 'Succeeded', 'upload', { terminated: { exitCode: 0 } });
   await expect.poll(() => item()).toMatchObject(failing(/no backup arrived/));
+  // Kubernetes keeps times in whole seconds.
+  const startedMs = Math.floor(Date.now() / 1_000) * 1_000;
   await run('good', 'Succeeded', 'confirm', { terminated: { exitCode: 0, message: new Date().toISOString() } });
   expect(await item()).toMatchObject({
     state: 'done',
     summary: 'Backups are arriving at :s3,secret_access_key=***:bucket.',
   });
-  expect(await item(4 * 3_600_000)).toMatchObject(failing(/not been uploaded since 20/));
+  const overdue = await item(4 * 3_600_000);
+  expect(overdue).toMatchObject(failing(/not been uploaded since/));
+  const sinceMs = Date.parse(/since (\S+Z)/.exec(overdue?.summary ?? '')?.[1] ?? '');
+  expect(sinceMs).toBeGreaterThanOrEqual(startedMs);
+  expect(sinceMs).toBeLessThanOrEqual(Date.now());
   await change(namespace, 'set', 'backup.upload.podLabels.team=a');
   expect(await item()).toMatchObject({ state: 'untried' });
 });
