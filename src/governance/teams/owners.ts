@@ -10,7 +10,7 @@ import { policiesIn } from '../matching/policy-index.ts';
 type Named = Pick<Policy, 'name' | 'spec'>;
 
 /** A pattern gives nothing away, or a team would own every namespace that somebody creates with a fitting name. */
-const wholeNamespaces = ({ match }: PolicySpec): readonly string[] =>
+export const wholeNamespaces = ({ match }: PolicySpec): readonly string[] =>
   match.filter(matchesWholeNamespaces).flatMap(({ namespaces = [] }) => namespaces.filter((one) => LABEL.test(one)));
 
 /** The namespaces that the policy gives to its owner. */

@@ -13,9 +13,10 @@ import { Admissions, type Change } from './admissions.ts';
 import type { Decisions } from './decisions.ts';
 import { NOT_OPENED, type Ratification } from '../history/approvals/ratifications.ts';
 import { Impersonations } from './impersonations.ts';
+import { coversPlace } from './places.ts';
 import { RETRY_MS } from '../history/log/retries.ts';
 import { newRow, referenceOf, shortTime, timeText, type Row } from './row.ts';
-import { coversCluster, isInPeriod, type Scope } from './scope.ts';
+import { isInPeriod, type Scope } from './scope.ts';
 import type { Source } from './source/source.ts';
 
 interface Waiting {
@@ -74,9 +75,11 @@ export class Changes {
       const { payload } = record.transaction;
       if (payload.kind !== 'mutation') continue;
       this.#isNewUse(payload);
-      const change = await this.#admissions.ofMutation(record, payload, await this.#source.timeOf(record));
+      const timeMs = await this.#source.timeOf(record);
+      const change = await this.#admissions.ofMutation(record, payload, timeMs);
       const request = `${id} ${payload.attestation.digest.diff}`;
-      if (change === undefined || listed.has(request) || !this.#covers(payload.attestation.attributes)) continue;
+      if (change === undefined || listed.has(request) || !this.#covers(payload.attestation.attributes, timeMs))
+        continue;
       listed.add(request);
       if (ratifiedMs(ratification) >= this.#scope.sinceMs)
         this.#addOutside(await this.#withRatification(change.row, record), 'made before the period');
@@ -93,7 +96,7 @@ export class Changes {
       const { payload } = record.transaction;
       if (payload.kind !== 'mutation' || payload.ticket === undefined) continue;
       const { timeMs } = payload.ticket;
-      if (!isInPeriod(this.#scope, timeMs) || !this.#covers(payload.attestation.attributes)) continue;
+      if (!isInPeriod(this.#scope, timeMs) || !this.#covers(payload.attestation.attributes, timeMs)) continue;
       const change = await this.#admissions.ofMutation(record, payload, timeMs);
       if (change !== undefined)
         this.#addOutside({ ...change.row, incident: id, unresolved: true }, 'recorded after the period');
@@ -111,9 +114,9 @@ export class Changes {
     this.#flush(timeMs - RETRY_MS);
     const { payload } = record.transaction;
     for (const write of this.#undecided.add(record))
-      if (this.#covers(write.change.attributes)) this.#addUndecided(write, timeMs);
+      if (this.#covers(write.change.attributes, timeMs)) this.#addUndecided(write, timeMs);
     if (payload.kind === 'spooled-record') this.#addSpooled(payload, record.index, timeMs);
-    if (payload.kind !== 'mutation' || !this.#covers(payload.attestation.attributes)) return;
+    if (payload.kind !== 'mutation' || !this.#covers(payload.attestation.attributes, timeMs)) return;
     const first =
       retried === undefined
         ? undefined
@@ -149,13 +152,13 @@ export class Changes {
       });
   }
 
-  #covers({ cluster, namespace }: ChangeAttributes): boolean {
-    return coversCluster(this.#scope, cluster) && (this.#scope.namespace ?? namespace) === namespace;
+  #covers(change: ChangeAttributes, timeMs: number): boolean {
+    return coversPlace(this.#scope, this.#decisions.configuration, change, timeMs);
   }
 
   #addSpooled({ entries }: SpooledRecordPayload, index: number, timeMs: number): void {
     for (const [entry, write] of entries.entries()) {
-      if ('gap' in write || 'undecided' in write || !this.#covers(write.attributes)) continue;
+      if ('gap' in write || 'undecided' in write || !this.#covers(write.attributes, timeMs)) continue;
       const row = this.#impersonations.mark(this.#admissions.ofSpooled(write, index, entry, timeMs), write.attributes);
       this.controlPlaneWrites += 1;
       this.#countIfExempt(row);

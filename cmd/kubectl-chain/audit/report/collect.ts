@@ -30,6 +30,7 @@ import {
   type OwnerTerm,
   type PasskeyTerm,
 } from './owners.ts';
+import { checkTeam, coversPlace } from './places.ts';
 import type { Progress } from './progress.ts';
 import { recordingGaps } from './recording-gaps.ts';
 import { EXCEPTIONS, newRow, timeText, type Exception, type Row } from './row.ts';
@@ -78,6 +79,8 @@ export interface Summary extends Counts {
   readonly owners: readonly OwnerTerm[];
   /** Empty if no policy allowed passkeys in the period. */
   readonly passkeys: readonly PasskeyTerm[];
+  /** Null unless the report is limited to the namespaces of a team. */
+  readonly team: string | null;
 }
 
 /** The account of a period, from nodes or from an export. Its rows are on disk, so memory does not grow with their number. */
@@ -165,6 +168,7 @@ export class Report {
 
   async #collect(progress: Progress): Promise<void> {
     const [source, scope, { configuration }] = [this.#source, this.scope, this.decisions];
+    checkTeam(scope, configuration);
     const sizeAt = (ms: number): Promise<number> => source.sizeAt(Math.min(ms, scope.head.header.timeMs));
     const period = { from: await sizeAt(scope.sinceMs - 1), to: await sizeAt(scope.untilMs) };
     const marginFrom = await sizeAt(scope.sinceMs - MARGIN_MS);
@@ -230,6 +234,7 @@ export class Report {
       committees: committeeTerms(configuration, scope),
       owners: ownerTerms(configuration, scope),
       passkeys: passkeyTerms(configuration, scope),
+      team: scope.team,
     };
   }
 
@@ -263,7 +268,7 @@ export class Report {
     const [{ scope }, { cluster, namespace }, timeMs] = [this, row, Date.parse(row.time)];
     if (!isInPeriod(scope, timeMs) || timeMs > scope.head.header.timeMs) return;
     if (cluster !== '' && !coversCluster(scope, cluster)) return;
-    if (namespace === '' || (scope.namespace ?? namespace) === namespace) this.#others.push(row);
+    if (namespace === '' || coversPlace(scope, this.decisions.configuration, row, timeMs)) this.#others.push(row);
   }
 
   /** Returns the number of retractions. */

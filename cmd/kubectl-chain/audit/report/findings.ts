@@ -18,6 +18,7 @@ import {
   type FoundWrites,
 } from '../history/approvals/bypasses.ts';
 import type { Decisions } from './decisions.ts';
+import { coversPlace } from './places.ts';
 import { newRow, timeText, UNKNOWN_AUTHOR, type Row } from './row.ts';
 import { coversCluster, isInPeriod, overlapsPeriod, type Scope } from './scope.ts';
 import type { Source } from './source/source.ts';
@@ -98,8 +99,8 @@ export class Findings {
       const unresolved = (closedMs ?? Infinity) > Math.min(scope.untilMs, knownMs);
       if (isListed) rows.push({ ...findingRow(decisions, finding, knownMs, writes), unresolved });
     }
-    const isMeant = ({ namespace, reportedMs }: FoundWrite): boolean =>
-      isInPeriod(scope, reportedMs) && (scope.namespace ?? namespace) === namespace;
+    const isMeant = ({ namespace, reportedMs }: FoundWrite, { cluster }: Finding): boolean =>
+      isInPeriod(scope, reportedMs) && coversPlace(scope, decisions.configuration, { cluster, namespace }, reportedMs);
     for (const bypass of bypassesIn(found, isMeant)) {
       const unresolved = (bypass.finding.closedMs ?? Infinity) > Math.min(scope.untilMs, headMs);
       rows.push({ ...bypassRow(decisions, bypass, headMs), unresolved });

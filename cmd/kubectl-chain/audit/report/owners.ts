@@ -54,7 +54,7 @@ export function ownerTerms({ policies, teams }: Configuration, scope: Scope): re
     const owners = new Set(policies.of(policy).flatMap(({ value }) => value?.spec.owner ?? []));
     return termsOf(scope, [...policies.of(policy), ...[...owners].flatMap((team) => teams.of(team))], (timeMs) => {
       const spec = policies.at(policy, timeMs)?.spec;
-      if (spec?.owner === undefined) return undefined;
+      if (spec?.owner === undefined || (scope.team ?? spec.owner) !== spec.owner) return undefined;
       const { owner: team, clusters, require } = spec;
       const namespaces = ownedNamespaces(spec).filter((one) => (scope.namespace ?? one) === one);
       if (namespaces.length === 0 || (scope.cluster !== null && !matchesAnyGlob(clusters, scope.cluster)))

@@ -147,7 +147,8 @@ async function print(
 
 function summaryNote({ summary }: Report): string {
   const { exceptions, since, until, namespace, provenComplete, controlPlaneWrites } = summary;
-  const where = `${namespace === null ? 'all namespaces' : `namespace ${namespace}`} of ${summary.clusters.join(', ')}`;
+  const all = summary.team === null ? 'all namespaces' : `the namespaces of team ${summary.team}`;
+  const where = `${namespace === null ? all : `namespace ${namespace}`} of ${summary.clusters.join(', ')}`;
   const gates = Object.entries(summary.gates).map(
     ([cluster, namespaces]) => `note: the gate of ${cluster} covers only the namespaces ${namespaces.join(', ')}\n`,
   );

@@ -17,6 +17,7 @@ export interface ScopeOptions extends ListOptions {
   readonly until?: string;
   readonly asOf?: string;
   readonly all?: boolean;
+  readonly team?: string;
   /** The file of an earlier report, which names its own period. */
   readonly verify?: string;
 }
@@ -35,6 +36,8 @@ export interface Scope {
   /** Null for all. */
   readonly cluster: string | null;
   readonly namespace: string | null;
+  /** Only the namespaces that this team owned at each time. */
+  readonly team: string | null;
   /** The log up to `head` has no record in that namespace, so its name may be misspelt. */
   readonly isNamespaceUnseen?: boolean;
   readonly withControlPlane: boolean;
@@ -42,7 +45,7 @@ export interface Scope {
   readonly usesLaterReports?: boolean;
 }
 
-export const ALL_CHANGES = { cluster: null, namespace: null, withControlPlane: false } as const;
+export const ALL_CHANGES = { cluster: null, namespace: null, team: null, withControlPlane: false } as const;
 
 /** Throws CLI_USAGE, CLI_CLUSTER. */
 export async function scopeOf(
@@ -82,6 +85,7 @@ export async function scopeOf(
     head,
     cluster,
     namespace,
+    team: options.team ?? null,
     isNamespaceUnseen: namespace !== null && !(await hasRecordIn(session, head, cluster, namespace)),
     withControlPlane: options.all === true,
   };
@@ -144,11 +148,18 @@ export const overlapsPeriod = ({ sinceMs, untilMs }: Selection, fromMs: number, 
 
 export const coversCluster = ({ cluster }: Selection, name: string): boolean => cluster === null || cluster === name;
 
+/** Completes a sentence such as "The controls held". */
+export function scopeWords({ namespace, team }: Pick<Scope, 'namespace' | 'team'>): string {
+  if (team === null) return `in ${namespace ?? 'all namespaces'}`;
+  return `for the team ${team}${namespace === null ? '' : ` in ${namespace}`}`;
+}
+
 /** The flags that give this scope again. */
-export function flagsOf({ sinceMs, untilMs, asOfMs, cluster, namespace, withControlPlane }: Scope): string {
+export function flagsOf({ sinceMs, untilMs, asOfMs, cluster, namespace, team, withControlPlane }: Scope): string {
   return [
     `--since ${timeOf(sinceMs)} --until ${timeOf(untilMs)} --as-of ${timeOf(asOfMs)}`,
     namespace === null ? '-A' : `-n ${namespace}`,
+    ...(team === null ? [] : [`--team ${team}`]),
     ...(cluster === null ? [] : [`--cluster-name ${cluster}`]),
     ...(withControlPlane ? ['--all'] : []),
   ].join(' ');

@@ -68,6 +68,20 @@ test('naming a committee and handing a namespace to a team leave the report gree
   expect((await audited.report('-n=shop')).summary.owners).toEqual([]);
 });
 
+test('the report of a team has the changes in its namespaces from the time when it owned them', async () => {
+  const { audited, release, handOver } = governed(FOUNDERS);
+  release('ann', 'ann', 'bob');
+  handOver();
+  release('ian', 'ian', 'joy');
+  const { summary, rows } = await audited.report('--team=pay');
+  expect(summary.team).toBe('pay');
+  expect(rows.filter(({ type }) => type === 'change').map(({ author }) => author)).toEqual(['alpha/ian']);
+  const run = (...flags: readonly string[]) => audited.world.run('report', '-o=csv', ...flags);
+  expect((await run('--team=pay')).err).toMatch(/to verify it: .* --team pay /);
+  expect((await run('--team=pya')).err).toContain('no such team (teams: pay)');
+  expect((await run('--team=pay', '-n=shop')).err).toContain('did not own the namespace shop');
+});
+
 test('the committee of the genesis is followed as members join and leave, and a new seat is an exception', async () => {
   const { audited, chain, decide } = governed(FOUNDERS);
   decide(committee(chain, ...FOUNDERS, 'ian', 'joy'));
