@@ -120,6 +120,8 @@ export const SINCE_VERSION = {
   requiredReasons: 11,
   /** A vote can plan a brake, and a proposal can pass it. */
   plannedBrakes: 11,
+  /** The refusal of an access, or of another right that a planned brake stops, opens a proposal. */
+  stoppedRights: 12,
   /** A vote can name namespaces in which the values of ungoverned writes are kept. */
   keptValues: 12,
   /** A body hides the values that look like passwords, as it hides those of Secrets. */

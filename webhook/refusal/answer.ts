@@ -87,11 +87,10 @@ function messageLines(
   }
   if (outcome.plannedStop) {
     const hints = [...exemptionHint(attributes, proposal, leaf, sender), ...breakGlass];
-    return [
-      first,
-      ...unapprovedLines(outcome.plannedStop, proposal?.id, isHelmRecord(attributes), sender),
-      ...hints,
-    ].slice(0, LINES_MAX);
+    return [first, ...unapprovedLines(outcome.plannedStop, proposal, isHelmRecord(attributes), sender), ...hints].slice(
+      0,
+      LINES_MAX,
+    );
   }
   const isUndecided = proposal === null || proposal.state === 'OPEN';
   if (isUndecided && isHelmRecord(attributes))

@@ -1,41 +1,49 @@
+import { isSamePerson } from '../../src/governance/author.ts';
 import type { PlannedStop } from '../../src/modules/emergency/types.ts';
+import type { Proposal } from '../../src/modules/proposals/types.ts';
 import type { Sender } from '../../src/ports/admission-ledger.ts';
 import { brakeText } from '../messages.ts';
 import { memberCommand } from './member-command.ts';
 
-/** `proposal`: one that has the whole change, so that it can be proposed again. */
-function passLine({ toPass }: PlannedStop, proposal: number | undefined, sender: Sender | undefined): string {
+/**
+ * `proposal` has the whole change, so it can be proposed again. Only the member who asked for it can replace it. That of
+ * a pipeline or a controller gives way to any member, but only until it has votes.
+ */
+function passLines({ toPass, proposal }: PlannedStop, hasVotes: boolean, sender: Sender | undefined): string[] {
   const purpose = 'To ask for one vote that lets this change through';
   const flags = toPass.map((id) => `--pass-brake ${id}`).join(' ');
-  return proposal === undefined
-    ? `${purpose}, add ${flags} to this command: kubectl chain propose change`
-    : memberCommand(sender, purpose, `kubectl chain propose again ${proposal} ${flags}`);
+  if (proposal === undefined) return [`${purpose}, add ${flags} to this command: kubectl chain propose change`];
+  const { id, requester } = proposal;
+  const again = `kubectl chain propose again ${id} ${flags}`;
+  if (requester.member !== null && !(sender && isSamePerson(requester, sender))) {
+    const who = sender && sender.org !== requester.org ? `${requester.org}/${requester.member}` : requester.member;
+    return [`${purpose}, ${who}, who asked for it first, must run: ${again}`];
+  }
+  const needsRejection = requester.member === null && hasVotes;
+  return [
+    memberCommand(sender, purpose, again),
+    ...(needsRejection ? [`Before that, its voters must run: kubectl chain reject ${id}`] : []),
+  ];
 }
-
-/** Only its requester can replace a proposal that has votes, and a pipeline or a controller cannot sign. */
-const rejectionLines = ({ proposal }: PlannedStop, sender: Sender | undefined): readonly string[] =>
-  proposal === undefined || sender?.mayPropose === true
-    ? []
-    : [`Unless the same member made the original proposal, voters must first run: kubectl chain reject ${proposal}`];
 
 /** The ways on for a change that has its votes. */
 export const plannedBrakeLines = (stop: PlannedStop, sender: Sender | undefined): readonly string[] => [
-  passLine(stop, stop.proposal, sender),
-  ...rejectionLines(stop, sender),
+  ...passLines(stop, true, sender),
   memberCommand(sender, 'To ask for a vote that ends the brake', `kubectl chain propose brake --release ${stop.id}`),
 ];
 
 /** For a change that still lacks votes. The usual advice would lead to an approval that the brake stops. */
 export function unapprovedLines(
   stop: PlannedStop,
-  proposal: number | undefined,
+  proposal: Proposal | null,
   isHelmRecord: boolean,
   sender: Sender | undefined,
 ): readonly string[] {
-  const open = proposal === undefined ? 'The usual votes are' : `proposal/${proposal} is OPEN, but its votes are`;
+  const open = proposal === null ? 'The usual votes are' : `proposal/${proposal.id} is OPEN, but its votes are`;
   // The proposal for a Secret of Helm lacks the objects of its release.
+  const isWhole = proposal !== null && proposal.release === undefined && !isHelmRecord;
   return [
     `${open} not enough now, because ${brakeText(stop)}`,
-    passLine(stop, isHelmRecord ? undefined : proposal, sender),
+    ...passLines(isWhole ? { ...stop, proposal } : stop, isWhole && proposal.votes.length > 0, sender),
   ];
 }

@@ -48,6 +48,7 @@ import { attemptsOf, isTooLate, takesOver } from './takeover.ts';
 import { beforeUnconfirmedUse } from './results/explained.ts';
 import { lacksReason } from '../../governance/reasons/required.ts';
 import { plannedStopOf } from '../emergency/planned-brake.ts';
+import { isSuspended } from './planned-stop.ts';
 
 /**
  * The status of a change under the policies that match it. Computing it writes nothing, so a dry run gets the same
@@ -114,7 +115,7 @@ export function approvalStatus(
   if (proposed.kind === 'usable' && !plannedStopOf(docs, change.attributes, timeMs, proposed.proposal.grants))
     return proposed;
   const covered = standing ?? followUp() ?? storageGrant(request) ?? sessionGrant(request, state.results);
-  if (covered !== undefined) return { kind: 'valid-result', binding, ...covered };
+  if (covered !== undefined && !isSuspended(request, covered)) return { kind: 'valid-result', binding, ...covered };
   if (proposed.kind !== 'unproposed') return proposed;
   return earlyForHelm(request) ?? earlyToAttach(request, state) ?? proposed;
 }

@@ -1,5 +1,5 @@
 import type { Sha256 } from '../../ports/crypto.ts';
-import type { BindingMode, AttestedChange } from '../../types/change.ts';
+import type { BindingMode, AttestedChange, ChangeAttributes } from '../../types/change.ts';
 import type { Brake, Holder, PlannedStop } from '../emergency/types.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { breakGlassFor } from '../emergency/break-glass.ts';
@@ -11,7 +11,7 @@ import type { Access } from '../access/types.ts';
 import { verbOf } from '../../change/index.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { plannedStopOf } from '../emergency/planned-brake.ts';
-import { plannedStopFor } from './planned-stop.ts';
+import { plannedStopOfApproval, plannedStopOfRight } from './planned-stop.ts';
 
 /** The state of a change by its votes, unless an act for an emergency decides. */
 export type Permission =
@@ -53,6 +53,8 @@ export function permissionOf(
     // Without that mark, the annotation of a restart has other text than a time.
     if (appVersion >= SINCE_VERSION.rights && verbOf(change.attributes) === 'restart' && !change.commitment.restart)
       return voted;
+    // The request is then refused like that of a colleague without an access, which opens a proposal.
+    if (appVersion >= SINCE_VERSION.stoppedRights && plannedStopOf(docs, change.attributes, timeMs)) return voted;
     const access = accessFor(docs, matched, change, timeMs);
     return access === undefined ? voted : { kind: 'access', binding, access };
   }
@@ -61,15 +63,25 @@ export function permissionOf(
   function unlessBraked(found: Permission): Permission {
     if (found.kind !== 'usable' && found.kind !== 'valid-result' && found.kind !== 'access') return found;
     const { attributes } = change;
-    const planned =
-      found.kind === 'access'
-        ? plannedStopOf(docs, attributes, timeMs)
-        : plannedStopFor(docs, sha256, found, attributes, timeMs);
+    const planned = plannedStopFor(docs, sha256, found, attributes, timeMs);
     const pulled = brakeOn(docs, attributes, timeMs);
     // A refusal names the one to wait for.
     const brake = (pulled?.untilMs ?? 0) > (planned?.untilMs ?? 0) ? pulled : planned;
     return brake === undefined ? found : { kind: 'braked', binding, proposal: admittingProposal(found), brake };
   }
+}
+
+/** The planned brake that stops a request which would otherwise be admitted. */
+export function plannedStopFor(
+  docs: ReadDocuments,
+  sha256: Sha256,
+  found: Permission,
+  request: ChangeAttributes,
+  timeMs: number,
+): PlannedStop | undefined {
+  if (found.kind === 'usable') return plannedStopOfApproval(docs, sha256, found.proposal, request, timeMs);
+  if (found.kind === 'valid-result') return plannedStopOfRight(docs, sha256, found, request, timeMs);
+  return found.kind === 'access' ? plannedStopOf(docs, request, timeMs) : undefined;
 }
 
 function admittingProposal(found: Extract<Permission, { kind: 'usable' | 'valid-result' | 'access' }>): number | null {

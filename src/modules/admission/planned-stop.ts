@@ -1,43 +1,54 @@
 import type { ReadDocuments } from '../../execution/documents.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { UsedGrant } from '../../types/grant.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
 import { plannedStopOf } from '../emergency/planned-brake.ts';
 import type { PlannedStop } from '../emergency/types.ts';
 import { readProposal, useOf } from '../proposals/proposals.ts';
-import type { ApprovalStatus } from './approval-status.ts';
+import type { Proposal } from '../proposals/types.ts';
 import { isConfirmed } from './grants/progress.ts';
 import { rolloutOf } from './grants/rollout.ts';
 import { createsAgain } from './recreation.ts';
+import type { Request, Standing } from './request.ts';
 import { objectStateOf } from './results/reviewed-base.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
 
-/**
- * The planned brake that stops a request which votes would admit. It stops only what brings something new. Drift repair
- * and rollbacks go on, and so does the second step of a recreation: otherwise the object would be missing for weeks.
- */
-export function plannedStopFor(
+/** The planned brake that stops the use of an approval. The second step of a recreation goes on, or the object would be missing for weeks. */
+export function plannedStopOfApproval(
   docs: ReadDocuments,
   sha256: Sha256,
-  status: ApprovalStatus,
+  { id, requester, grants, release }: Proposal,
   request: ChangeAttributes,
   timeMs: number,
 ): PlannedStop | undefined {
-  if (status.kind === 'usable') {
-    if (createsAgain(docs, sha256, request, status.proposal.id)) return undefined;
-    const stop = plannedStopOf(docs, request, timeMs, status.proposal.grants);
-    return stop && { ...stop, proposal: status.proposal.id };
-  }
-  if (status.kind !== 'valid-result') return undefined;
-  if (status.grant === undefined) {
+  if (createsAgain(docs, sha256, request, id)) return undefined;
+  const stop = plannedStopOf(docs, request, timeMs, grants);
+  return stop && { ...stop, ...(release === undefined && { proposal: { id, requester } }) };
+}
+
+/** The planned brake that stops a right of an earlier approval. It stops only what brings something new, so drift repair and rollbacks go on. */
+export function plannedStopOfRight(
+  docs: ReadDocuments,
+  sha256: Sha256,
+  { proposal, grant }: Standing,
+  request: ChangeAttributes,
+  timeMs: number,
+): PlannedStop | undefined {
+  if (grant === undefined) {
     // The proposal of an earlier plugin lists no grants, so the retry of its unconfirmed change looks like drift repair.
-    const earlier = readProposal(docs, status.proposal);
+    const earlier = readProposal(docs, proposal);
     const isRetry = earlier !== undefined && earlier.grants === undefined && earlier.reserved.length > 0;
     return isRetry ? plannedStopOf(docs, request, timeMs) : undefined;
   }
-  if (!goesForward(docs, sha256, status.grant, request, timeMs)) return undefined;
-  const { proposal } = status.grant;
-  return plannedStopOf(docs, request, timeMs, rolloutOf(docs, proposal) ?? readProposal(docs, proposal)?.grants);
+  if (!goesForward(docs, sha256, grant, request, timeMs)) return undefined;
+  const terms = rolloutOf(docs, grant.proposal) ?? readProposal(docs, grant.proposal)?.grants;
+  return plannedStopOf(docs, request, timeMs, terms);
 }
+
+/** A right that a planned brake stops counts as absent, so that the refusal opens a proposal which can pass the brake. */
+export const isSuspended = ({ docs, sha256, change, timeMs, appVersion }: Request, right: Standing): boolean =>
+  appVersion >= SINCE_VERSION.stoppedRights &&
+  plannedStopOfRight(docs, sha256, right, change.attributes, timeMs) !== undefined;
 
 function goesForward(
   docs: ReadDocuments,

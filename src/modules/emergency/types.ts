@@ -82,8 +82,11 @@ export interface PlannedBrake extends Pick<Brake, 'clusters' | 'match' | 'team' 
 export interface PlannedStop extends PlannedBrake {
   /** All that are running and are about the request: a proposal must pass each of them. */
   readonly toPass: readonly number[];
-  /** The proposal whose approval the request would use for the first time. */
-  readonly proposal?: number;
+  /** The proposal whose approval the request would use for the first time, if it can be proposed again. */
+  readonly proposal?: {
+    readonly id: number;
+    readonly requester: { readonly org: OrgId | null; readonly member: string | null };
+  };
 }
 
 /** Whose break-glass it is. Without a team, it is for everything that no team owns. */

@@ -72,4 +72,20 @@ describe('one company', () => {
       .poll(() => chain('alice', 'report -A -o csv'), { timeout: 60_000, interval: 2_000 })
       .toContain('4 governed changes of this report got in during it');
   });
+
+  test('the refusals lead an access and a throwaway Pod through a planned brake', { timeout: 300_000 }, async () => {
+    const create = 'create deployment web --image=nginx';
+    await approve(proposalIn(await kubectl('carol', create)));
+    expect(await kubectl('carol', create)).toContain('created');
+    await approve(proposed(await chain('carol', 'propose access -n shop --reason=INC-8 --yes')), 'EXECUTED');
+    await approve(proposed(await chain('alice', 'propose brake -n shop --for=2d --reason=sale --yes')), 'EXECUTED');
+    for (const [line, done] of [
+      ['run client --image=postgres --restart=Never --stdin --attach=false', 'created'],
+      ['rollout restart deployment/web', 'restarted'],
+      ['scale deployment/web --replicas=3', 'scaled'],
+    ] as const) {
+      await approve(proposed(await chain('carol', commandIn(await kubectl('carol', line), 'propose again'))));
+      expect(await kubectl('carol', line)).toContain(done);
+    }
+  });
 });

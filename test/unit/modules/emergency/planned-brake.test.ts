@@ -56,7 +56,7 @@ describe('a planned brake', () => {
     web.voted({ image: 'v2' });
     planBrake(chain, 0, DAY_MS);
     expect(web.admits({ image: 'v1' })).toBe(true);
-    expect(web.request({ image: 'v2' }).code).toBe('GOVERNANCE_BRAKE');
+    expect(web.admits({ image: 'v2' })).toBe(false);
     openBreakGlass(chain);
     expect(web.request({ image: 'hotfix' }).code).toBe('GOVERNANCE_BREAK_GLASS');
   });
@@ -75,7 +75,7 @@ describe('a planned brake', () => {
     shop.approve([[shop.web, V2]], HELM, { test: [shop.probe, HOOK] });
     expect(shop.ask(shop.web, V2)).toBe('apply');
     planBrake(shop.chain, 0, DAY_MS);
-    expect(shop.ask(shop.probe, HOOK)).toBe('GOVERNANCE_BRAKE');
+    expect(shop.probe.request(HOOK).code).toBe('GOVERNANCE_VOTES_REQUIRED');
   });
 
   test.each([true, false])('lets a deleted object be created again (its plugin lists grants: %s)', (listsGrants) => {

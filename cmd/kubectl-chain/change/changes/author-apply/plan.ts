@@ -20,7 +20,7 @@ import { lostRaceError, notAppliedError, whoCameFirst } from '../../../../../src
 import { tell } from '../../../core/terminal/tell.ts';
 import { isAboutToLapse } from '../apply.ts';
 import { canonicalForms, governingPolicies, isUnchanged } from '../governed-changes.ts';
-import { plannedStopFor } from '../../../../../src/modules/admission/planned-stop.ts';
+import { plannedStopFor } from '../../../../../src/modules/admission/permission.ts';
 
 /** A request that changes something, and that the gate would admit. */
 export interface Step {
