@@ -6,6 +6,7 @@ import { isLossReason, LOSS_REASON_RULE } from '../src/modules/gaps/types.ts';
 import type { JobOptions } from '../src/operate/backup-job.ts';
 import type { ArchiveOptions } from '../src/operate/backup/backup.ts';
 import type { RestoreOptions } from '../src/operate/backup/restore.ts';
+import { refuseRepeatedFlags } from './kubectl-chain/core/terminal/repeated-flags.ts';
 import type { OrgId } from '../src/types/brand.ts';
 import { version } from '../src/version.ts';
 import type { FailoverFlags } from '../webhook/failover/config.ts';
@@ -354,7 +355,7 @@ addStoreCommands(
 );
 
 try {
-  await program.parseAsync();
+  await refuseRepeatedFlags(program).parseAsync();
 } catch (error) {
   if (error instanceof CommanderError) process.exitCode = error.exitCode;
   else if (isChainError(error)) {

@@ -29,6 +29,7 @@ import { statusCommands } from './installation/status/commands.ts';
 import { taskCommands } from './optional/tasks/commands.ts';
 import type { CommandDefinition, Example } from './core/terminal/command-definition.ts';
 import { globalOptions } from './core/terminal/flags.ts';
+import { refuseRepeatedFlags, repeatedFlagText } from './core/terminal/repeated-flags.ts';
 import type { Terminal } from './core/terminal/terminal.ts';
 import { trialCommands } from './installation/trial/commands.ts';
 import { voteCommands } from './change/votes/commands.ts';
@@ -109,7 +110,7 @@ export function buildProgram(terminal: Terminal, run: (handler: Handler) => Prom
   const setAction = (
     command: Command,
     body: NonNullable<CommandDefinition['run']>,
-    { ownOutput = [], checksOutput }: Partial<CommandDefinition> = {},
+    { ownOutput = [], checksOutput, takesSeveralClusters }: Partial<CommandDefinition> = {},
   ): void => {
     command.action(async (...given: unknown[]) => {
       const words = given
@@ -117,8 +118,9 @@ export function buildProgram(terminal: Terminal, run: (handler: Handler) => Prom
         .flat()
         .filter((word) => word !== undefined) as string[];
       const { clusterName: clusterNames, ...others } = withoutEmpty(command);
-      // Commands for one cluster use the last one, like other flags that are repeated.
-      const clusters = clusterNames && { clusterNames, clusterName: clusterNames.at(-1) };
+      if (new Set(clusterNames?.filter(Boolean)).size > 1 && takesSeveralClusters !== true)
+        command.error(`error: ${repeatedFlagText('--cluster-name')}`);
+      const clusters = clusterNames && { clusterNames, clusterName: clusterNames.findLast(Boolean) ?? '' };
       const options = { ...others, ...clusters, commandName: nameOf(command) };
       await run(async () => {
         if (options.output !== undefined && !ownOutput.includes(options.output) && checksOutput !== true)
@@ -142,7 +144,7 @@ export function buildProgram(terminal: Terminal, run: (handler: Handler) => Prom
   setAction(complete, async () =>
     (await import('./shell/completion.ts')).complete(terminal, program, terminal.completionWords ?? []),
   );
-  return program.commandsGroup('Other Commands:').helpCommand(true);
+  return refuseRepeatedFlags(program).commandsGroup('Other Commands:').helpCommand(true);
 }
 
 /** The words after `kubectl chain`, such as `propose upgrade`. */

@@ -186,15 +186,15 @@ export function handle(layout: PlaygroundLayout, cluster: Cluster): Playground {
     kubectl: (user, args, options = {}) => {
       // kubectl accepts no flag before the name of a plugin.
       const before = args[0] === 'chain' ? ['chain'] : [];
-      const all = [...before, `--context=${user}`, ...args.slice(before.length)];
+      const all = [...before, ...unlessGiven(args, '--context', user), ...args.slice(before.length)];
       return runCommand(cluster.kubectl, all, withEnv(options));
     },
     chain: (member, args, options = {}) => {
       const state = readState(layout);
       const found = membersOf(state).find(({ person }) => person === member);
       if (member !== null && found === undefined) throw new Error(`member ${member} does not exist`);
-      const key = found ? ['--key', layout.org(found.org).memberKey(found.person)] : [];
-      const user = found && state.isCompany ? [`--context=${found.person}`] : [];
+      const key = found ? unlessGiven(args, '--key', layout.org(found.org).memberKey(found.person)) : [];
+      const user = found && state.isCompany ? unlessGiven(args, '--context', found.person) : [];
       return runPlugin([...user, ...args, ...key], { ...options, env: { ...pluginEnv, ...options.env } });
     },
     kill: (index) => end(index, 'SIGKILL'),
@@ -314,3 +314,7 @@ export async function stopEverything(layout: PlaygroundLayout, cluster: Cluster 
   }
   await cluster?.stop();
 }
+
+/** A default for a flag. The plugin refuses one that is given twice. */
+const unlessGiven = (args: readonly string[], flag: string, value: string): readonly string[] =>
+  args.some((word) => word === flag || word.startsWith(`${flag}=`)) ? [] : [`${flag}=${value}`];

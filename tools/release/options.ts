@@ -2,6 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Command, Option } from 'commander';
+import { refuseRepeatedFlags } from '../../cmd/kubectl-chain/core/terminal/repeated-flags.ts';
 import { root } from './sources.ts';
 
 const PARTS = ['image', 'cometbft-image', 'plugin', 'chart', 'npm'] as const;
@@ -22,15 +23,14 @@ export interface Options {
 
 /** @throws Error that says which flag to correct, or how to build an image without Linux. */
 export function readOptions(): Options {
-  const options = new Command('npm run release --')
+  const program = new Command('npm run release --')
     .option('--out <directory>', 'an earlier release in it is replaced', join(root, 'dist', 'release'))
     .option('--base-url <url>', 'where krew will fetch the archives', 'https://base-url-of-this-release.invalid')
     .addOption(new Option('--only <part...>', 'build only these parts').choices(PARTS))
     .addOption(
       new Option('--arch <name>', "of the image of --only; default: this machine's").choices(['amd64', 'arm64']),
-    )
-    .parse()
-    .opts<Options>();
+    );
+  const options = refuseRepeatedFlags(program).parse().opts<Options>();
   const namesImage = options.only?.some((part) => part.endsWith('image')) ?? false;
   if (options.arch !== undefined && !namesImage) throw new Error('--arch needs --only image or --only cometbft-image');
   if (namesImage && process.platform !== 'linux') throw new Error(needsLinux(options));

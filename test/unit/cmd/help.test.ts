@@ -84,6 +84,7 @@ test('the help loads commander and the definitions, and the code of no command',
     'core/terminal/arguments.ts',
     'core/terminal/exit-code.ts',
     'core/terminal/flags.ts',
+    'core/terminal/repeated-flags.ts',
   ];
   const expected = [...base, ...globSync('**/commands.ts', { cwd: root })].map((file) => join(root, file));
   expect(loaded).toEqual(new Set([...expected, 'commander']));

@@ -1,5 +1,5 @@
 import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
-import { keyFlags, namespaceFlags, once, outputFlags, proposalFlags, reviewFlags } from '../../core/terminal/flags.ts';
+import { keyFlags, namespaceFlags, outputFlags, proposalFlags, reviewFlags } from '../../core/terminal/flags.ts';
 
 export const auditCommands: readonly CommandDefinition[] = [
   {
@@ -17,22 +17,16 @@ export const auditCommands: readonly CommandDefinition[] = [
       keyFlags(namespaceFlags(outputFlags(command)))
         .option('--diff', "add the diff of each change; needs a member's key")
         .option('--no-pager', 'do not page the diffs through $PAGER')
-        .option(
-          '--actor <user>',
-          'only records of this Kubernetes user, or of [ORG/]MEMBER and the users mapped to it',
-          once,
-        )
-        .option('--operation <operation>', 'only this operation: CREATE, UPDATE, DELETE, CONNECT, APPROVE, ...', once)
+        .option('--actor <user>', 'only records of this Kubernetes user, or of [ORG/]MEMBER and the users mapped to it')
+        .option('--operation <operation>', 'only this operation: CREATE, UPDATE, DELETE, CONNECT, APPROVE, ...')
         .option(
           '--decision <decision>',
           'only this decision: ADMITTED, REFUSED, WARNED (a policy in mode warn would refuse it), ...',
-          once,
         )
-        .option('--proposal <id>', 'only records of this proposal', once)
+        .option('--proposal <id>', 'only records of this proposal')
         .option(
           '--persisted <answer>',
           'filter changes by whether a node saw them stored in the cluster: yes, no or unknown',
-          once,
         )
         .option(
           '--findings',

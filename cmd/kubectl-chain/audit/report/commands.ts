@@ -1,5 +1,5 @@
 import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
-import { keyFlags, namespaceFlags, once } from '../../core/terminal/flags.ts';
+import { keyFlags, namespaceFlags } from '../../core/terminal/flags.ts';
 
 export const reportCommands: readonly CommandDefinition[] = [
   {
@@ -17,7 +17,7 @@ export const reportCommands: readonly CommandDefinition[] = [
     checksOutput: true,
     flags: (command) =>
       keyFlags(namespaceFlags(command))
-        .option('--team <team>', 'only the namespaces that this team owned at the time', once)
+        .option('--team <team>', 'only the namespaces that this team owned at the time')
         .option(
           '--since <time>',
           'start of the period: a duration before now (30d), a day or a time, local unless you add a time zone (default: the start of the log)',

@@ -87,6 +87,7 @@ export const changeCommands: readonly CommandDefinition[] = [
       ['Propose to undo the change in record 42', 'propose change --undo 42'],
       ['Propose to undo all changes that were made with break-glass 58', 'propose change --undo breakglass/58 --apply'],
     ],
+    takesSeveralClusters: true,
     flags: (command) =>
       applyFlags(sourceFlags(termFlags(command)))
         .option('-n, --namespace <namespace>', 'namespace for objects that do not specify one')

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
 import {
   collect,
+  collectPairs,
   fileFlags,
   outputFlags,
   proposalFlags,
@@ -108,7 +109,7 @@ export const committeeCommands: readonly CommandDefinition[] = [
         .option(
           '--votes-required <[org=]n>',
           'how many members must vote for an organisation to approve (default: your own organisation); repeat for several',
-          collect,
+          collectPairs,
         ),
     run: async (terminal, _words, options) => (await import('./propose-member.ts')).proposeMember(terminal, options),
   },

@@ -47,6 +47,7 @@ export const governCommands: readonly CommandDefinition[] = [
       ['Let one approval come from a telephone', 'propose govern shop --passkeys 1'],
       ['Remove a deployer', 'propose govern shop --remove-deployer bob@example.com'],
     ],
+    takesSeveralClusters: true,
     flags: (command) =>
       governFlags(proposalFlags(command))
         .option(

@@ -1,5 +1,5 @@
 import type { CommandDefinition } from '../terminal/command-definition.ts';
-import { commaSeparated, keyFlags, outputFlags } from '../terminal/flags.ts';
+import { collect, keyFlags, outputFlags } from '../terminal/flags.ts';
 
 export const proposalCommands: readonly CommandDefinition[] = [
   {
@@ -16,7 +16,7 @@ export const proposalCommands: readonly CommandDefinition[] = [
         .option(
           '--state <states>',
           'only proposals in these states, separated by commas: OPEN, APPROVED, EXECUTED, REJECTED, ...',
-          commaSeparated,
+          collect,
         )
         .option('--mine', 'only proposals that I opened or claimed')
         .option('--awaiting-me', 'only proposals that are waiting for my vote')

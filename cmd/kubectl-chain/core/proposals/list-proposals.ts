@@ -16,6 +16,7 @@ import {
   type LoadedProposal,
 } from '../../../../src/review/proposal/proposal.ts';
 import { loadWithRights, withRights } from '../../../../src/review/rights/load.ts';
+import { listed } from '../terminal/flags.ts';
 import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
@@ -23,7 +24,7 @@ import { warn } from '../terminal/tell.ts';
 import { awaitsSigner, signerBeforePassphrase, tellWhoVotes } from './who-votes.ts';
 
 export interface ProposalsOptions extends ListOptions, KeyOptions {
-  readonly state?: string;
+  readonly state?: readonly string[];
   readonly mine?: boolean;
   readonly awaitingMe?: boolean;
   readonly limit?: string;
@@ -120,12 +121,12 @@ async function find(
 }
 
 function filterOf(options: ProposalsOptions, me: Signing | undefined): (loaded: LoadedProposal) => boolean {
-  const states = options.state?.toUpperCase().split(/ *, */);
-  const unknown = states?.find((state) => state !== 'OPEN' && state !== 'APPROVED' && !terminalStates.has(state));
+  const states = listed(options.state ?? []).map((state) => state.toUpperCase());
+  const unknown = states.find((state) => state !== 'OPEN' && state !== 'APPROVED' && !terminalStates.has(state));
   if (unknown !== undefined)
     throw usageError(`--state ${unknown}: must be OPEN, APPROVED or one of ${[...terminalStates].join(', ')}`);
   return (loaded) =>
-    (states === undefined ||
+    (states.length === 0 ||
       states.includes(loaded.proposal.state) ||
       (states.includes('EXECUTED') && isExecuted(loaded.proposal))) &&
     (options.mine !== true || me === undefined || isMine(loaded.proposal, me)) &&

@@ -1,4 +1,5 @@
 import type { Command, Option } from 'commander';
+import { repeatedFlagText } from './repeated-flags.ts';
 
 /** The arguments are invalid. This class has no error code, so that help need not load the codes. */
 export class UsageProblem extends Error {}
@@ -6,7 +7,7 @@ export class UsageProblem extends Error {}
 /** `--kuberc` means the same as the variable KUBERC, which every kubectl that we start needs before the arguments are parsed. */
 export function withKubercFlag<T extends object>(env: T, args: readonly string[]): T {
   const own = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
-  const i = own.findIndex((argument) => /^--kuberc(=|$)/.test(argument));
+  const i = own.findLastIndex((argument) => /^--kuberc(=|$)/.test(argument));
   const file = own[i] === '--kuberc' ? own[i + 1] : own[i]?.slice('--kuberc='.length);
   return file ? { ...env, KUBERC: file } : env;
 }
@@ -19,6 +20,7 @@ export function kubectlArguments(args: readonly string[], program: Command): str
   const result: string[] = [];
   let command = program;
   const options: Option[] = [...program.options];
+  const switches = new Map<Option, string>();
   for (let i = 0; i < args.length; i += 1) {
     const argument = args[i] ?? '';
     if (argument === '--') return [...result, ...args.slice(i)];
@@ -38,6 +40,12 @@ export function kubectlArguments(args: readonly string[], program: Command): str
       continue;
     }
     const takesValue = option.required || option.optional;
+    if (!takesValue) {
+      // Commander never sees `=false`, so it could not tell that `--yes --yes=false` contradicts itself.
+      const state = value ?? 'true';
+      if ((switches.get(option) ?? state) !== state) throw new UsageProblem(repeatedFlagText(`--${option.name()}`));
+      switches.set(option, state);
+    }
     if (value === undefined) {
       result.push(argument);
       // The next argument is its value, whatever it looks like.

@@ -15,6 +15,8 @@ export interface CommandDefinition {
   readonly ownOutput?: readonly string[];
   /** It has other output formats than the rest, and checks --output itself. */
   readonly checksOutput?: true;
+  /** It accepts --cluster-name more than once, and reads `clusterNames`. */
+  readonly takesSeveralClusters?: true;
   readonly flags?: (command: Command) => Command;
   /**
    * Imports the code only now, so that help and completion are fast, and returns the exit code if it is not 0. Absent for a command that only has

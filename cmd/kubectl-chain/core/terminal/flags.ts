@@ -1,4 +1,4 @@
-import { InvalidArgumentError, Option, type Command } from 'commander';
+import { Option, type Command } from 'commander';
 
 /** For a flag that may be repeated. */
 export const collect = (value: string, before: readonly string[] | false = []): readonly string[] => [
@@ -6,19 +6,12 @@ export const collect = (value: string, before: readonly string[] | false = []): 
   value,
 ];
 
-/** For a flag that takes a list, and may be repeated. */
-export const commaSeparated = (value: string, before: string | undefined): string =>
-  [before, value].filter(Boolean).join(',');
+/** For a flag of the form NAME=VALUE, which may be repeated for other names. `refuseRepeatedFlags` knows it by this parser. */
+export const collectPairs: typeof collect = (value, before) => collect(value, before);
 
 /** The entries of a repeated flag whose values may be lists, as people type them: `a, b`. */
 export const listed = (values: readonly string[]): readonly string[] =>
   values.flatMap((value) => value.split(',').map((entry) => entry.trim())).filter((entry) => entry !== '');
-
-/** For a filter. If the last value won, as with other flags, the answer would silently lack what the first one matches. */
-export function once(value: string, before: string | undefined): string {
-  if (before === undefined || before === '' || before === value) return value;
-  throw new InvalidArgumentError(`It was already given as '${before}': run the command once for each.`);
-}
 
 export function outputFlags(command: Command): Command {
   return command
@@ -39,7 +32,7 @@ export function reviewFlags(command: Command): Command {
 
 export function namespaceFlags(command: Command): Command {
   return command
-    .option('-n, --namespace <namespace>', 'namespace of the objects to audit', once)
+    .option('-n, --namespace <namespace>', 'namespace of the objects to audit')
     .option('-A, --all-namespaces', 'audit objects in all namespaces');
 }
 

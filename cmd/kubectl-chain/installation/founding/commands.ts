@@ -2,7 +2,7 @@ import { Option, type Command } from 'commander';
 import { governFlags } from '../../configuration/govern/commands.ts';
 import type { InviteOptions } from '../../configuration/committee/invite-person.ts';
 import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
-import { collect, proposalFlags } from '../../core/terminal/flags.ts';
+import { collect, collectPairs, proposalFlags } from '../../core/terminal/flags.ts';
 
 const imageFlag = (command: Command): Command =>
   command.option(
@@ -36,7 +36,7 @@ const nodeFlags = (command: Command): Command =>
     .option(
       '--set <key=value>',
       'change a setting of the pod, as `node set` does, such as nodeSelector.pool=system; repeat for several',
-      collect,
+      collectPairs,
     );
 
 export const foundingCommands: readonly CommandDefinition[] = [

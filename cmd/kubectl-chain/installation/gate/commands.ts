@@ -1,5 +1,5 @@
 import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
-import { collect, outputFlags, proposalFlags } from '../../core/terminal/flags.ts';
+import { collect, collectPairs, outputFlags, proposalFlags } from '../../core/terminal/flags.ts';
 
 export const gateCommands: readonly CommandDefinition[] = [
   {
@@ -23,7 +23,7 @@ export const gateCommands: readonly CommandDefinition[] = [
         .option(
           '--hook <name=url>',
           'name and URL of each webhook; for a Service, use https://NAME.NAMESPACE.svc/PATH (default: as installed, or as `init` set them up)',
-          collect,
+          collectPairs,
         )
         .option(
           '--webhook-ca <file>',
@@ -113,7 +113,7 @@ export const gateCommands: readonly CommandDefinition[] = [
     ],
     flags: (command) =>
       proposalFlags(command)
-        .requiredOption('--hook <name=url>', 'name and address of the webhook; repeat for several', collect)
+        .requiredOption('--hook <name=url>', 'name and address of the webhook; repeat for several', collectPairs)
         .requiredOption(
           '--webhook-ca <file>',
           'CA bundle that will be installed; for several steps, repeat in the order of installation',

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
-import { collect, outputFlags, proposalFlags } from '../../core/terminal/flags.ts';
+import { collect, collectPairs, outputFlags, proposalFlags } from '../../core/terminal/flags.ts';
 
 const nodeFlag = (command: Command): Command =>
   command.option('--node <name>', 'name of the node, if the cluster has several');
@@ -70,7 +70,7 @@ export const nodeCommands: readonly CommandDefinition[] = [
             'YAML file with settings, or - for standard input; repeat for several',
             collect,
           )
-          .option('--set-file <key=file>', 'set a setting to the contents of a file; repeat for several', collect)
+          .option('--set-file <key=file>', 'set a setting to the contents of a file; repeat for several', collectPairs)
           .option(
             '--receiver <name=file>',
             'add a receiver of notifications, or change its URL; the file contains the URL; repeat for several',
@@ -92,7 +92,7 @@ export const nodeCommands: readonly CommandDefinition[] = [
           .option(
             '--chat-name <member=name>',
             'for --receiver: the chat name with which to mention a member whose vote is needed; repeat for several',
-            collect,
+            collectPairs,
           )
           .option(
             '--heartbeat-file <file>',
@@ -243,7 +243,7 @@ export const nodeCommands: readonly CommandDefinition[] = [
           'only if all nodes are lost: the block height of the newest backup that any node has',
         )
         .option('--new-cluster', 'restore into another cluster; the old node must be permanently gone')
-        .option('--set <key=value>', 'change a setting, as `node set` does; repeat for several', collect)
+        .option('--set <key=value>', 'change a setting, as `node set` does; repeat for several', collectPairs)
         .option('--dry-run', 'check the file and show what would happen')
         .option('-y, --yes', 'do not ask for confirmation'),
     run: async (terminal, [file = ''], options) =>

@@ -24,6 +24,7 @@ export const taskCommands: readonly CommandDefinition[] = [
         'propose task -f job.yaml --cluster-name factory --cluster-name shop --cluster-name depot',
       ],
     ],
+    takesSeveralClusters: true,
     flags: (command) =>
       fileFlags(proposalFlags(command)).option(
         '-n, --namespace <namespace>',

@@ -24,7 +24,8 @@ function pullRequest() {
   const push = (image: string, ...flags: string[]) => {
     world.stdin = JSON.stringify(deployment(image));
     const commit = `--commit=${String(++pushes).padStart(40, 'c')}`;
-    return run('propose', 'change', '-f=-', SOURCE, commit, '--applier=ci', '--not-after=7d', ...flags);
+    const applier = flags.some((flag) => flag.startsWith('--applier')) ? [] : ['--applier=ci'];
+    return run('propose', 'change', '-f=-', SOURCE, commit, ...applier, '--not-after=7d', ...flags);
   };
   const check = async (image: string, ...flags: string[]): Promise<string> => {
     const { code, out } = await push(image, '--check', '-o=jsonpath={.reason}', ...flags);

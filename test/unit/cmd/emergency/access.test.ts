@@ -79,7 +79,8 @@ test.each([
   ['--kube-user=ann@beta', 'your Kubernetes users: ann@alpha'],
 ])('%s is refused with what is wrong', async (flags, text) => {
   const { chain, run } = scene();
-  expect((await run('ann of alpha', ...ASK, ...flags.split(' '))).err).toContain(text);
+  const ask = flags.includes('--reason') ? ASK.slice(0, -1) : ASK;
+  expect((await run('ann of alpha', ...ask, ...flags.split(' '))).err).toContain(text);
   expect(chain.app.liveProposals()).toEqual([]);
 });
 

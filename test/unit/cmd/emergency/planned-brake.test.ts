@@ -53,7 +53,8 @@ test.each([
   ['--release=1', 'for planning a brake'],
 ])('%s is refused with what is wrong', async (flags, text) => {
   vi.stubEnv('TZ', 'Europe/Berlin');
-  const { code, err } = await run(Audited.found(), `${PLAN} ${flags}`);
+  const plan = flags.includes('--reason') ? 'propose brake -n prod-web' : PLAN;
+  const { code, err } = await run(Audited.found(), `${plan} ${flags}`);
   expect([code === 0, err]).toEqual([false, expect.stringContaining(text) as string]);
 });
 

@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util';
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import type { KubectlOptions } from '../../../core/output/options.ts';
+import { repeatedFlagText } from '../../../core/terminal/repeated-flags.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { usageError } from '../../../../../src/errors/usage-error.ts';
 
@@ -36,6 +37,9 @@ const SHORT = {
   output: { short: 'o', type: 'string' },
   values: { short: 'f', type: 'string' },
 } as const;
+
+/** Helm combines the values of these. Of any other flag that is repeated, it keeps only the last. */
+const REPEATABLE = /^(?:set(?:-\w+)?|values|labels|kube-as-group|post-renderer-args)$/;
 
 const REFUSED_FLAGS = new Map([
   ['dry-run', 'put it before --helm'],
@@ -80,7 +84,10 @@ export function parseHelmCommand(words: readonly string[]): HelmCommand {
     throw helmUsage(`expected ${verb} RELEASE CHART and Helm's flags; flags for kubectl-chain go before --helm`);
   if (!/^[a-z0-9](?:[a-z0-9.-]{0,51}[a-z0-9])?$/.test(release))
     throw helmUsage('a release name must consist of at most 53 lower-case letters, digits, dashes and dots');
-  return { verb, release, chart, flags };
+  const command: HelmCommand = { verb, release, chart, flags };
+  const repeated = flags.find(({ name }) => !REPEATABLE.test(name) && new Set(valuesOf(command, name)).size > 1);
+  if (repeated !== undefined) throw helmUsage(repeatedFlagText(`--${repeated.name}`));
+  return command;
 }
 
 export const flagWords = (flags: readonly HelmFlag[]): readonly string[] =>
