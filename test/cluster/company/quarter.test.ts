@@ -63,8 +63,8 @@ test(
     await asAdmin(playground, 'POST', '/api/v1/namespaces/default/configmaps', { metadata: { generateName: 'a' } });
     const folder = mkdtempSync(join(playground.layout.dir, 'export-'));
     await chain(null, `export ${period} --out ${folder}`);
-    expect(await chain(null, `verify --bundle ${folder} --offline ${period} -o jsonpath={.reason}`)).toContain(
-      'The controls held for the whole period (green)',
+    expect(await chain(null, `verify --bundle ${folder} --offline ${period} -o jsonpath={.reason}`)).toMatch(
+      /The controls held in all namespaces .* \(green\)/,
     );
   },
 );

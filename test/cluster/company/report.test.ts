@@ -38,9 +38,9 @@ async function accountOf(period: string): Promise<{ lines: readonly string[]; ba
   const folder = mkdtempSync(join(world.playground.layout.dir, 'export-'));
   await chain(null, `export ${period} --out ${folder}`);
   const verdict = await chain(null, `verify --bundle ${folder} --offline ${period} -o jsonpath={.reason}`);
-  const lines = table.split('\n\n')[0]?.trimEnd().split('\n') ?? [];
-  expect(verdict).toContain(lines.join('; '));
-  for (const line of lines) expect(page.toLowerCase()).toContain(line.toLowerCase());
+  const [title = '', ...lines] = table.split('\n\n')[0]?.trimEnd().replaceAll('\n  ', ' ').split('\n') ?? [];
+  for (const text of [title, lines.join(' ')]) expect(verdict).toContain(text);
+  for (const line of lines) expect(page.replaceAll(/<[^>]*>/g, '')).toContain(line);
   return { lines, banner: /class="verdict (\w+)"/.exec(page)?.[1] };
 }
 
@@ -59,8 +59,8 @@ test('P4: an author and a colleague are two people, and reading the chain is no 
   });
   expect((await chain(null, 'audit -n chain --operation CONNECT -o jsonpath={.items[*].name}')).trim()).toBe('other-0');
   expect(await accountOf(period)).toEqual({
-    lines: ['1 governed change: 1 with a second person', 'exceptions: none', expect.stringMatching(/^also recorded: /)],
-    banner: 'good',
+    lines: ['1 change: 1 by two people.', 'Exceptions: none.', expect.stringMatching(/^Also recorded: /)],
+    banner: 'green',
   });
 });
 
@@ -70,7 +70,7 @@ test('P6: a period that ends while the member on call repairs without the node i
   await world.playground.startNode(0);
   await expect.poll(() => chain(null, `report ${period}`), { timeout: 90_000, interval: 2_000 }).toContain('1 gap');
   expect(await accountOf(period)).toMatchObject({
-    lines: expect.arrayContaining(['exceptions: 1 gap in the records (1 unresolved)']),
-    banner: 'bad',
+    lines: expect.arrayContaining([expect.stringMatching(/^Why: 1 gap in the records \(unresolved\)/)]),
+    banner: 'red',
   });
 });

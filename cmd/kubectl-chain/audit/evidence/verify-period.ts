@@ -16,7 +16,7 @@ import { isTable, type OutputOptions } from '../../core/output/print.ts';
 import { Report, type Summary } from '../report/collect.ts';
 import { eventsIn, opposedBy, oppositionOf } from '../report/events.ts';
 import { foundText } from '../report/findings.ts';
-import { headline } from '../report/headline.ts';
+import { headline, lineText } from '../report/headline.ts';
 import { openZoneLimit } from '../report/gate/open-zones.ts';
 import { Progress } from '../report/progress.ts';
 import { ratificationText } from '../report/row.ts';
@@ -168,10 +168,9 @@ function accountText(account: Summary): readonly string[] {
   const others = { rollback: bases.rollback, 'rejecting ballot': rejections, retraction: retractions };
   return [
     ...Object.entries(others).flatMap(([noun, count]) => when(count > 0, counted(count, noun))),
-    ...headline(account),
-    verdictText(account.verdict),
     ...problems,
     ...openZones.map(openZoneLimit),
+    [verdictText(account.verdict), ...headline(account).map(lineText)].join(' '),
   ];
 }
 

@@ -33,7 +33,7 @@ import {
 import { checkTeam, coversPlace } from './places.ts';
 import type { Progress } from './progress.ts';
 import { recordingGaps } from './recording-gaps.ts';
-import { EXCEPTIONS, newRow, timeText, type Exception, type Row } from './row.ts';
+import { EXCEPTIONS, isUngoverned, newRow, timeText, type Exception, type Row } from './row.ts';
 import { coversCluster, isInPeriod, overlapsPeriod, type Scope } from './scope.ts';
 import type { Source } from './source/source.ts';
 import { verdictOf, type Verdict } from './verdict.ts';
@@ -135,6 +135,11 @@ export class Report {
     for (const exception of [...EXCEPTIONS, null]) yield* this.rowsOf(exception);
   }
 
+  /** The rows that people read: ungoverned writes would bury the changes, so they are listed only on request. */
+  listedRows(): Iterable<Row> {
+    return this.rows().filter((row) => this.scope.withControlPlane || !isUngoverned(row));
+  }
+
   /** Oldest first. */
   *rowsOf(exception: Exception | null): Generator<Row> {
     const others = this.#others
@@ -227,7 +232,7 @@ export class Report {
         .allAt(scope.untilMs)
         .filter(({ spec }) => scope.cluster === null || matchesAnyGlob(spec.clusters, scope.cluster)),
       unenforced,
-      verdict: verdictOf(this.rows(), { since, until, unenforced }),
+      verdict: verdictOf(this.rows(), { since, until, unenforced }, scope),
       refused: changes.refused,
       controlPlaneWrites: changes.controlPlaneWrites,
       version,

@@ -28,11 +28,14 @@ export const reportCommands: readonly CommandDefinition[] = [
         )
         .option('-o, --output <format>', 'output format: table, csv, html or jsonl')
         .option('--no-headers', 'print the table or CSV without headers')
-        .option('--all', 'also list the writes of the control plane, and recorded connections to the nodes')
+        .option(
+          '--all',
+          'also list ungoverned writes (CSV and JSON Lines always do), those of the control plane, and recorded connections to the nodes',
+        )
         .option('--max-diffs <n>', 'with -o html and a key: maximum number of diffs in the page (default 2000)')
         .option(
           '--ungoverned-diffs',
-          "with -o html and an auditor's key: also include the kept values of ungoverned writes",
+          "with -o html and an auditor's key: also include the kept values of ungoverned writes; implies --all",
         )
         .option('--as-of <time>', 'use only the records that the log had at this time, to reproduce an earlier report')
         .option('--verify <file>', 'instead of printing the report, compare it with this file'),

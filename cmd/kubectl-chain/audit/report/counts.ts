@@ -1,3 +1,4 @@
+import { APPROVAL_KINDS, approvalKindOf, type ApprovalKind } from './approval-kinds.ts';
 import { Occurrences, type Occurrence } from './occurrences.ts';
 import { BASIS_TEXT, EXCEPTIONS, type RowBasis, type Exception, type Row } from './row.ts';
 
@@ -32,6 +33,8 @@ export interface Counts {
   readonly rejections: number;
   /** The rows of what was still open at the end of the period, also from before it. */
   readonly unresolved: readonly Row[];
+  /** The governed changes, as the first lines count them: without Helm's bookkeeping. */
+  readonly byApproval: Readonly<Record<ApprovalKind, number>>;
 }
 
 const zeros = <K extends string>(keys: readonly K[]): Record<K, number> =>
@@ -52,6 +55,7 @@ export function countsOf(rows: Iterable<Row>): Counts {
     'rejections',
   ]);
   const [exceptions, bases] = [zeros(EXCEPTIONS), zeros(Object.keys(BASIS_TEXT) as RowBasis[])];
+  const byApproval = zeros(APPROVAL_KINDS);
   const incidents = new Set<number>();
   const occurrences = new Occurrences();
   const unresolved: Row[] = [];
@@ -67,6 +71,8 @@ export function countsOf(rows: Iterable<Row>): Counts {
     if (row.unresolved) unresolved.push(row);
     if (type !== 'change') continue;
     if (basis !== '') bases[basis] += 1;
+    const approval = approvalKindOf(row);
+    if (approval !== undefined) byApproval[approval] += 1;
     if (row.secondPerson !== undefined) counts.governed += 1;
     if (row.secondPerson === true) counts.withSecondPerson += 1;
     if (row.secondPerson === false) {
@@ -87,5 +93,6 @@ export function countsOf(rows: Iterable<Row>): Counts {
     bases,
     incidents: incidents.size,
     unresolved,
+    byApproval,
   };
 }

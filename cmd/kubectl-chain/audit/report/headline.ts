@@ -1,74 +1,93 @@
-import { counted } from '../../../../src/codec/english.ts';
-import { WITH_PIPELINE } from '../../../../src/review/who-can/with-pipeline.ts';
+/** The sentences that follow the title of the verdict, in the terminal, on the page and for an export. They contain no text of users. */
+import { someOf } from '../../../../src/codec/english.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
+import { APPROVAL_KINDS, APPROVAL_TEXT } from './approval-kinds.ts';
 import type { Summary } from './collect.ts';
-import { occurrenceText } from './occurrences.ts';
-import { shortTime } from './row.ts';
+import { occurrenceText, type Occurrence } from './occurrences.ts';
+import type { Group } from './page/groups.ts';
+import { amount, capitalised, EXPLAINED } from './page/words.ts';
+import { periodWords } from './period-words.ts';
+import { numberText } from './progress.ts';
 
-/** For the keys of `withoutSecondPerson`. Each follows "3 changes". */
-const WHY_ALONE: Readonly<Record<string, string>> = {
-  'break-glass': 'by break-glass',
-  ticket: 'with an emergency ticket',
-  access: 'under an access that one person approved',
-  'no-quorum': 'during an outage',
-  bypass: 'that bypassed the gate',
-  finding: 'under a false name',
-  warned: 'that a policy only warned about',
-  'other-company': 'in a rollback by another company',
-  'self-approved': 'that only the author approved',
-  'one-person': `by ${WITH_PIPELINE}`,
-  exemption: 'by exempt users',
-  baseline: 'that kept an accepted state',
-  rollback: 'back to an accepted state',
-};
+export interface Phrase {
+  readonly text: string;
+  /** The rows that it counts. */
+  readonly group?: Group;
+}
 
-/** What an auditor asks first. Each number names what it counts. It contains no text of users. */
-export const headline = (summary: Summary): readonly string[] => headlineLists(summary).map((list) => list.join(', '));
+/** Reads "LABEL: PHRASE, PHRASE. EXPLANATION". */
+export interface Line {
+  readonly label: string;
+  readonly phrases: readonly Phrase[];
+  readonly explanation?: string;
+}
 
-/** Each line as a list of phrases, which a table keeps whole when it wraps the line. */
-export function headlineLists(summary: Summary): readonly (readonly string[])[] {
-  const { changes, governed, withSecondPerson, withoutSecondPerson, bases, occurrences, exceptions, unenforced } =
-    summary;
-  // Helm's history of an approved release changes nothing that runs, and would read as so many unreviewed changes.
-  const { 'helm-storage': ofHelm = 0, ...byReason } = withoutSecondPerson;
-  const alone = governed - ofHelm - withSecondPerson;
-  const isRatified = (why: string): boolean =>
-    why === 'bypass'
-      ? summary.ratifiedBypasses === byReason['bypass']
-      : ['break-glass', 'ticket'].includes(why) && !summary.unresolved.some(({ exception }) => exception === why);
-  const others = [
-    ...when(changes > governed, `${counted(changes - governed, 'write')} that needed no approval`),
-    ...when(ofHelm > 0, `${counted(ofHelm, 'bookkeeping write')} by Helm for approved releases`),
-  ];
-  const underAccess = bases.access - (withoutSecondPerson['access'] ?? 0);
-  const access = underAccess === 0 ? '' : ` (${underAccess} of them under an approved access)`;
-  const reasons = Object.entries(byReason).map(
-    ([why, count]) =>
-      `${counted(count, 'change')} ${WHY_ALONE[why] ?? 'whose approval is not available'}${isRatified(why) ? ' (ratified afterwards)' : ''}`,
-  );
-  const events = occurrences.map(({ kind, count, unresolved, harmless = 0 }) => {
-    const states = [
-      ...when(unresolved > 0, `${unresolved} unresolved`),
-      ...when(harmless > 0, `${harmless < count ? `${harmless} ` : ''}${kind === 'finding' ? 'handled' : 'harmless'}`),
-    ];
-    return `${occurrenceText(kind, count)}${states.length === 0 ? '' : ` (${states.join('; ')})`}`;
-  });
-  const listed = (label: string, phrases: readonly string[]): readonly (readonly string[])[] =>
-    phrases.length === 0 ? [] : [phrases.with(0, `${label}: ${phrases[0]}`)];
-  const remarks = [
-    ...when(exceptions.finding > 0, 'a change that bypassed the gate is counted only if a finding names its object'),
-    ...unenforced.map(
-      ({ since, until }) => `no policy was enforced from ${shortTime(since)} to ${shortTime(until)} UTC`,
-    ),
-  ];
+const TIMES_NAMED_MAX = 3;
+
+export const headline = (summary: Summary): readonly Line[] => [
+  changesLine(summary),
+  ...reasonLines(summary),
+  ...otherLines(summary),
+];
+
+/** A terminal wraps between these, so that each count stays on one line with its noun. */
+export const piecesOf = ({ label, phrases, explanation }: Line): readonly string[] => [
+  `${label}:`,
+  ...phrases.map(({ text }, i) => `${text}${i < phrases.length - 1 ? ',' : '.'}`),
+  ...(explanation?.split(' ') ?? []),
+];
+
+export const lineText = (line: Line): string => piecesOf(line).join(' ');
+
+export function changesLine({ byApproval }: Summary): Line {
+  const total = APPROVAL_KINDS.reduce((sum, kind) => sum + byApproval[kind], 0);
+  if (total === 0) return { label: 'Changes that needed approval', phrases: [{ text: 'none' }] };
+  const phrases = APPROVAL_KINDS.filter((kind) => byApproval[kind] > 0).map((kind): Phrase => ({
+    text: `${numberText(byApproval[kind])} ${APPROVAL_TEXT[kind]}`,
+    group: `by-${kind}`,
+  }));
+  return { label: amount(total, 'change'), phrases };
+}
+
+/** Why the verdict is not green. */
+export function reasonLines({ verdict, unenforced, problems }: Summary): readonly Line[] {
+  const explanationOf = ({ category }: Occurrence): string =>
+    category === 'incomplete' ? `${capitalised(problems.join('; '))}.` : EXPLAINED[category][1];
+  const times = someOf(unenforced.map(periodWords), TIMES_NAMED_MAX);
   return [
-    ...listed(counted(governed - ofHelm, 'governed change'), [
-      `${withSecondPerson} with a second person${access}`,
-      ...when(alone !== 0, `${alone} without`),
-    ]),
-    ...listed('without a second person', alone > 0 ? reasons : []),
-    ...listed('exceptions', events.length === 0 ? ['none'] : events),
-    ...remarks.map((remark) => [remark]),
-    ...listed('also recorded', others),
+    ...verdict.causes.map((one) => ({ label: 'Why', phrases: [phraseOf(one)], explanation: explanationOf(one) })),
+    ...(unenforced.length > 0 ? [{ label: 'Why', phrases: [{ text: `no policy was enforced ${times}` }] }] : []),
   ];
+}
+
+export function otherLines(summary: Summary): readonly Line[] {
+  const { verdict, occurrences, changes, governed, withoutSecondPerson } = summary;
+  const exceptions = occurrences.flatMap((one) => {
+    const { count = 0, unresolved = 0 } = verdict.causes.find(({ kind }) => kind === one.kind) ?? {};
+    const rest = { ...one, count: one.count - count, unresolved: one.unresolved - unresolved };
+    return rest.count > 0 ? [phraseOf(rest)] : [];
+  });
+  const ofHelm = withoutSecondPerson['helm-storage'] ?? 0;
+  const writes = [
+    ...when(changes > governed, `${amount(changes - governed, 'write')} that needed no approval`),
+    ...when(ofHelm > 0, `${amount(ofHelm, 'bookkeeping write')} by Helm for approved releases`),
+  ];
+  const lines: readonly Line[] = [
+    {
+      label: verdict.causes.length > 0 ? 'Other exceptions' : 'Exceptions',
+      phrases: occurrences.length === 0 ? [{ text: 'none' }] : exceptions,
+    },
+    { label: 'Also recorded', phrases: writes.map((text) => ({ text })) },
+  ];
+  return lines.filter(({ phrases }) => phrases.length > 0);
+}
+
+function phraseOf({ kind, category, count, unresolved, harmless = 0 }: Occurrence): Phrase {
+  const share = (part: number, state: string): readonly string[] =>
+    when(part > 0, part < count ? `${part} ${state}` : state);
+  const states = [...share(unresolved, 'unresolved'), ...share(harmless, kind === 'finding' ? 'handled' : 'harmless')];
+  return {
+    text: `${occurrenceText(kind, count)}${states.length === 0 ? '' : ` (${states.join('; ')})`}`,
+    group: category,
+  };
 }

@@ -8,7 +8,7 @@ const NOUNS = {
   ticket: 'use(s) of an emergency ticket',
   access: 'grant(s) of access for an incident',
   'no-quorum': 'governed change(s) let in during an outage',
-  brake: 'use(s) of the brake',
+  brake: 'brake(s)',
   'brake-vote': 'vote(s) on a brake',
   finding: 'finding(s)',
   impersonated: 'write(s) under a false name',
@@ -18,7 +18,7 @@ const NOUNS = {
   'self-approved': 'self-approved proposal(s)',
   exempt: 'exempt user(s) who wrote',
   weakened: 'vote(s) that weakened the rules',
-  'gate-open': 'period(s) with the webhook not installed or not yet updated',
+  'gate-open': 'period(s) in which the gate was not fully installed',
   gap: 'gap(s) in the records',
   unobserved: 'period(s) without proof of monitoring',
   'frozen-key': 'frozen key(s)',
@@ -50,7 +50,14 @@ function kindOf(exception: Exception, { type, stepIn }: Row): Kind {
   return exception === 'warned' && type === 'event' ? 'suspended' : exception;
 }
 
-const COUNTED_BY_PROPOSAL: readonly Kind[] = ['access', 'brake-vote', 'self-approved', 'weakened', 'stepped-in'];
+const COUNTED_BY_PROPOSAL: readonly Kind[] = [
+  'access',
+  'brake',
+  'brake-vote',
+  'self-approved',
+  'weakened',
+  'stepped-in',
+];
 
 export class Occurrences {
   readonly #counts = new Map<Kind, Occurrence>();

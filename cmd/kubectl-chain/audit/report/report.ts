@@ -1,4 +1,5 @@
 import { counted } from '../../../../src/codec/english.ts';
+import { when } from '../../../../src/review/configuration/change-review.ts';
 import { identityIfAny, type Identity } from '../../core/chain/identity.ts';
 import { followCommittee, withSession, type Session } from '../../core/chain/session.ts';
 import type { KeyOptions } from '../../core/output/options.ts';
@@ -7,7 +8,7 @@ import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { Report } from './collect.ts';
 import { diffsOf, hasContent } from './diffs.ts';
-import { headline } from './headline.ts';
+import { headline, lineText } from './headline.ts';
 import { openZoneLimit } from './gate/open-zones.ts';
 import { diffLine } from './page/markup.ts';
 import { pagePieces, type Piece } from './page/page.ts';
@@ -16,7 +17,7 @@ import { EXCEPTIONS, UNGUARDED, type Row } from './row.ts';
 import { flagsOf, scopeOf, type ScopeOptions } from './scope.ts';
 import { NodeSource } from './source/node-source.ts';
 import { csvLines, jsonLines, tableLines } from './text-formats.ts';
-import { verdictLines } from './verdict.ts';
+import { verdictTitle } from './verdict.ts';
 import { earlierFormatOf, verifyReport } from './verify-report.ts';
 import { tell, warn } from '../../core/terminal/tell.ts';
 
@@ -44,14 +45,15 @@ export async function report(terminal: Terminal, options: ReportOptions): Promis
   if (!/^\d{1,9}$/.test(maxDiffs)) throw usageError(`--max-diffs ${maxDiffs}: must be a whole number, or 0 for none`);
   if (file !== undefined && options.asOf === undefined)
     throw usageError('--verify needs the flags that were printed with the report, including --as-of');
+  const isBareTable = output === 'table' && options.headers === false;
   await terminal.limitHeapGrowth?.();
   return withSession(terminal, options, async (session) => {
-    const scope = await scopeOf(session, options);
+    const scope = await scopeOf(session, { ...options, all: options.all ?? options.ungovernedDiffs });
     await followCommittee(session);
     const identity = output === 'html' && Number(maxDiffs) > 0 ? await identityIfAny(session, options) : undefined;
     const progress = new Progress(terminal);
     return Report.with(new NodeSource(session.reader, scope.head, progress), scope, progress, async (made) => {
-      const earlier = file === undefined ? undefined : await earlierFormatOf(file, output === 'table', made);
+      const earlier = file === undefined ? undefined : await earlierFormatOf(file, isBareTable, made);
       const columnCount = output === 'csv' ? earlier?.csvColumns : undefined;
       const pieces =
         columnCount === undefined ? format(made, options.headers !== false) : csvLines(made, true, columnCount);
@@ -61,11 +63,14 @@ export async function report(terminal: Terminal, options: ReportOptions): Promis
         const withDiff = rowsWithDiff(made, identity ? Number(maxDiffs) : 0, options.ungovernedDiffs === true);
         await print(session, identity, pieces, withDiff, progress);
         const flags = `${flagsOf(scope)} -o ${output}${options.headers === false ? ' --no-headers' : ''}`;
-        if (output !== 'table' || options.headers === false)
-          for (const line of headline(made.summary)) tell(terminal, `note: ${line}`);
-        for (const line of verdictLines(made.summary.verdict)) tell(terminal, `note: ${line}`);
-        terminal.stderr(summaryNote(made));
-        if (output !== 'table') tell(terminal, `note: to verify it: kubectl chain report ${flags} --verify FILE`);
+        const { summary } = made;
+        const hasFirstLines = output === 'table' && !isBareTable;
+        const firstLines = hasFirstLines ? [] : [verdictTitle(summary.verdict), ...headline(summary).map(lineText)];
+        for (const line of [...firstLines, ...summary.verdict.notes]) tell(terminal, `note: ${line}`);
+        terminal.stderr(summaryNote(made, output));
+        // Nobody verifies a table that was only shown on a screen.
+        if (output !== 'table' || terminal.columns === undefined)
+          tell(terminal, `note: to verify it: kubectl chain report ${flags} --verify FILE`);
         if (output === 'html' && identity === undefined && Number(maxDiffs) > 0)
           terminal.stderr('note: the page has no diffs: only members may read contents; use --key\n');
       } else await warnOfLaterExceptions(session, made, progress);
@@ -91,7 +96,8 @@ async function warnOfLaterExceptions({ reader, terminal }: Session, made: Report
   if (EXCEPTIONS.some((kind) => today.exceptions[kind] > summary.exceptions[kind]))
     warn(
       terminal,
-      `more exceptions in this period were recorded after --as-of. A report made today would begin: ${headline(today).join('; ')}`,
+      `more exceptions in this period were recorded after --as-of. A report made today would begin: ${verdictTitle(today.verdict)}`,
+      ...headline(today).map((line) => `  ${lineText(line)}`),
     );
 }
 
@@ -102,7 +108,7 @@ const contentKey = ({ record, bypass }: Row): string => `${record} ${bypass?.obj
 function rowsWithDiff(made: Report, max: number, withUngoverned: boolean): ReadonlySet<string> {
   if (max === 0) return new Set();
   const [first, others]: [string[], string[]] = [[], []];
-  for (const row of made.rows()) {
+  for (const row of made.listedRows()) {
     if (row.basis === 'no-policy' && !withUngoverned) continue;
     const isFirst = row.proposal !== null || (row.exception !== null && row.exception !== 'warned');
     const list = isFirst ? first : others;
@@ -145,7 +151,7 @@ async function print(
     );
 }
 
-function summaryNote({ summary }: Report): string {
+function summaryNote({ summary, scope }: Report, output: string): string {
   const { exceptions, since, until, namespace, provenComplete, controlPlaneWrites } = summary;
   const all = summary.team === null ? 'all namespaces' : `the namespaces of team ${summary.team}`;
   const where = `${namespace === null ? all : `namespace ${namespace}`} of ${summary.clusters.join(', ')}`;
@@ -154,11 +160,14 @@ function summaryNote({ summary }: Report): string {
   );
   const isGuarded = summary.openZones.length === 0 && UNGUARDED.every((kind) => exceptions[kind] === 0);
   const verdict = isGuarded ? ': proven complete' : ': proven complete for the log only';
+  const hasUnlisted = ['table', 'html'].includes(output) && summary.changes > summary.governed;
+  const unlisted = [
+    ...when(hasUnlisted, 'the writes that needed no approval'),
+    ...when(controlPlaneWrites > 0, `${counted(controlPlaneWrites, 'write')} of the control plane`),
+  ];
   return [
     `note: the report covers ${where}, from ${since} to ${until}${provenComplete ? verdict : ''}\n`,
-    controlPlaneWrites === 0
-      ? ''
-      : `note: the control plane wrote ${counted(controlPlaneWrites, 'time')}; use --all to list these writes\n`,
+    ...when(!scope.withControlPlane && unlisted.length > 0, `note: use --all to list ${unlisted.join(', and ')}\n`),
     ...gates,
   ].join('');
 }

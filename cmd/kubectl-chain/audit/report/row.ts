@@ -147,6 +147,14 @@ export interface Row {
 export const isException = (row: Row): row is Row & { readonly exception: Exception } =>
   row.exception !== null && (row.exception !== 'no-quorum' || row.secondPerson !== undefined);
 
+/** A write that concerns no policy, and about which there is nothing else to say. */
+export const isUngoverned = (row: Row): boolean =>
+  (row.type === 'change' || row.exception === 'no-quorum') &&
+  row.secondPerson === undefined &&
+  row.policies.length === 0 &&
+  !isException(row) &&
+  !row.retracted;
+
 export const agreedBy = ({ isWithPipeline }: FourEyes): Pick<Row, 'agreedBy'> =>
   isWithPipeline ? { agreedBy: WITH_PIPELINE } : {};
 

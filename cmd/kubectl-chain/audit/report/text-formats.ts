@@ -4,10 +4,11 @@ import { tableLine } from '../../core/output/table.ts';
 import { sourceText } from '../../../../src/review/proposal/source.ts';
 import { passkeyApprovers } from '../history/approvals/approvers.ts';
 import type { Report, Summary } from './collect.ts';
-import { headlineLists } from './headline.ts';
+import { headline, piecesOf } from './headline.ts';
 import { passkeyLines, termText } from './owners.ts';
 import { approverText, effectText, ratificationText, referenceOf, shortTime, type Row } from './row.ts';
-import { inline, multiline } from '../../../../src/text/terminal.ts';
+import { verdictTitle } from './verdict.ts';
+import { COLUMNS, inline, multiline } from '../../../../src/text/terminal.ts';
 
 type Column = readonly [header: string, cell: (row: Row) => string];
 
@@ -55,16 +56,13 @@ const TABLE: readonly Column[] = [
 /** A longer cell moves the rest of its line, and does not widen all others. */
 const COLUMN_WIDTH_MAX = 80;
 
-const PHRASES_WIDTH_MAX = 97;
-
-/** Keeps each count on one line with its noun. */
-function wrapped(phrases: readonly string[]): string {
+function wrapped(pieces: readonly string[]): string {
   const lines: string[] = [];
-  for (const phrase of phrases) {
-    const fits = lines.length > 0 && `${lines.at(-1)}, ${phrase}`.length <= PHRASES_WIDTH_MAX;
-    lines.push(fits ? `${lines.pop()}, ${phrase}` : phrase);
+  for (const piece of pieces.map(inline)) {
+    const fits = lines.length > 0 && `  ${lines.at(-1)} ${piece}`.length <= COLUMNS;
+    lines.push(fits ? `${lines.pop()} ${piece}` : piece);
   }
-  return lines.join(',\n  ');
+  return lines.join('\n  ');
 }
 
 /** A company in which no team owns anything needs no word about its committee. */
@@ -86,18 +84,19 @@ export function* tableLines(report: Report, withHeaders: boolean): Generator<str
   const cellsOf = (row: Row): readonly string[] => TABLE.map(([, cell]) => inline(cell(row)) || '<none>');
   let widths = headers.map(({ length }) => length);
   let isEmpty = true;
-  for (const row of report.rows()) {
+  for (const row of report.listedRows()) {
     widths = cellsOf(row).map(({ length }, i) => Math.max(widths[i] ?? 0, Math.min(length, COLUMN_WIDTH_MAX)));
     isEmpty = false;
   }
   const firstLines = [
-    ...headlineLists(report.summary).map(wrapped),
+    wrapped(verdictTitle(report.summary.verdict).split(' ')),
+    ...headline(report.summary).map((line) => wrapped(piecesOf(line))),
     ...ownerLines(report.summary),
     ...passkeyLines(report.summary).map(inline),
   ];
   if (withHeaders) yield `${firstLines.join('\n')}\n`;
   if (withHeaders && !isEmpty) yield `\n${tableLine(headers, widths)}`;
-  for (const row of report.rows()) yield tableLine(cellsOf(row), widths);
+  for (const row of report.listedRows()) yield tableLine(cellsOf(row), widths);
 }
 
 /** Where a spreadsheet would begin a formula. It may also split cells at semicolons and line breaks, depending on its language. */

@@ -1,15 +1,18 @@
-import { WITH_PIPELINE } from '../../../../src/review/who-can/with-pipeline.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
 import type { UnenforcedTime } from './gate/enforcement.ts';
-import { BY_SEVERITY, EXPLAINED } from './page/words.ts';
-import { UNGUARDED, type Exception, type Row } from './row.ts';
+import { Occurrences, type Occurrence } from './occurrences.ts';
+import { periodWords } from './period-words.ts';
+import { UNGUARDED, type Row } from './row.ts';
+import { scopeWords, type Scope } from './scope.ts';
 
 /** The answer to the auditor, for the terminal, the page, JSON and an export alike. It contains no text of users. */
 export interface Verdict {
   readonly level: 'green' | 'amber' | 'red';
   readonly title: string;
-  /** Whole sentences: what keeps it from being green, what it rests on, and what the report lacks. */
+  /** Whole sentences: what it rests on, and what the report lacks. */
   readonly notes: readonly string[];
+  /** The exceptions that keep it from being green. */
+  readonly causes: readonly Occurrence[];
 }
 
 interface Period {
@@ -20,7 +23,6 @@ interface Period {
 
 const BASIS =
   'For outages, this verdict relies on the nodes having checked the gate beforehand and the objects afterwards. If somebody who may bypass or edit the gate ran an exec, or undid a change before that check, it would not show.';
-const PIPELINES = `Some changes had no second person: only ${WITH_PIPELINE} agreed to them.`;
 const LACKS = 'During an outage, writes that need no votes may have gone through without a record or a warning.';
 
 /** Whether this exception keeps a report from being green although it is settled: the gate or a policy did not hold, or it reaches beyond the period. */
@@ -30,26 +32,31 @@ function isCaveat({ exception, time, until, effect }: Row, period: Period): bool
   return UNGUARDED.includes(exception) || exception === 'warned' || isBeyond;
 }
 
-export function verdictOf(rows: Iterable<Row>, period: Period): Verdict {
-  const [caveats, doubts] = [new Set<Exception | null>(), new Set<string>()];
-  let [isUnresolved, hasGap, hasPipeline] = [false, false, false];
+export const countsAgainst = (row: Row, period: Period): boolean => row.unresolved || isCaveat(row, period);
+
+export function verdictOf(rows: Iterable<Row>, period: Period, scope: Scope): Verdict {
+  const [against, doubts] = [new Occurrences(), new Set<string>()];
+  let [isUnresolved, isInDoubt, hasGap] = [false, false, false];
   for (const row of rows) {
     isUnresolved ||= row.unresolved;
     hasGap ||= row.exception === 'gap';
-    hasPipeline ||= row.agreedBy !== undefined;
-    if (isCaveat(row, period)) caveats.add(row.exception);
+    isInDoubt ||= countsAgainst(row, period);
+    if (countsAgainst(row, period)) against.add(row);
     if (row.effect?.harmless === false) doubts.add(`A gap counts against this report: ${row.effect.why}.`);
   }
-  const limits = [...doubts, ...when(hasGap, LACKS), ...when(hasPipeline, PIPELINES)];
-  if (isUnresolved) return { level: 'red', title: 'Unresolved at the end of the period', notes: limits };
-  const named = BY_SEVERITY.filter((kind) => caveats.has(kind)).map((kind) => EXPLAINED[kind][0].toLowerCase());
-  const notes = [...when(named.length > 0, `See: ${named.join(', ')}.`), ...limits];
-  if (period.unenforced.length > 0)
-    return { level: 'amber', title: 'No policy enforced approvals here during some or all of the period', notes };
-  if (named.length > 0) return { level: 'amber', title: 'The controls are not proven for the whole period', notes };
-  return { level: 'green', title: 'The controls held for the whole period', notes: [...when(hasGap, BASIS), ...notes] };
+  const [notes, causes] = [[...doubts, ...when(hasGap, LACKS)], against.all];
+  const where = `${scopeWords(scope)}${scope.cluster === null ? '' : ` of cluster ${scope.cluster}`}`;
+  const verdict = (level: Verdict['level'], answer: string): Verdict => ({
+    level,
+    title: `${answer} ${where} ${periodWords(period)}`,
+    notes: [...when(level === 'green' && hasGap, BASIS), ...notes],
+    causes,
+  });
+  if (isUnresolved) return verdict('red', 'Exceptions were left unresolved');
+  if (period.unenforced.length > 0) return verdict('amber', 'Approvals were not always enforced');
+  return isInDoubt ? verdict('amber', 'The controls are not proven') : verdict('green', 'The controls held');
 }
 
-export const verdictLines = ({ level, title, notes }: Verdict): readonly string[] => [`${title} (${level}).`, ...notes];
+export const verdictTitle = ({ level, title }: Verdict): string => `${title} (${level}).`;
 
-export const verdictText = (verdict: Verdict): string => verdictLines(verdict).join(' ');
+export const verdictText = (verdict: Verdict): string => [verdictTitle(verdict), ...verdict.notes].join(' ');

@@ -5,7 +5,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { counted } from '../../../../src/codec/english.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { version } from '../../../../src/version.ts';
-import { WITH_PIPELINE } from '../../../../src/review/who-can/with-pipeline.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { exitCode } from '../../core/terminal/exit-code.ts';
@@ -22,8 +21,8 @@ const EARLIER_HEADERS = [
   ['0.2.0', /,Record,Entry$| STORED +REASON$/],
   ['0.3.0', /,Basis,Unresolved$| BASIS +REASON$/],
 ] as const;
-/** A table states no version. Until 0.4.0, its first lines counted rows by the name of their exception. */
-const EARLIER_HEADLINE = /^\d+ governed .* without \(|^exceptions: (?:\d+ [a-z-]+(?: \(\d+ unresolved\))?(?:, |$))+$/;
+/** A table states no version, but until 0.6.0 it began with this count and not with the verdict. */
+const EARLIER_HEADLINE = /^\d+ governed changes?\b/;
 /** Until 0.5.0, what a finding reported had no row, and every ballot against a proposal was called its rejection. */
 const UNTIL_0_5 = {
   release: '0.5.0 or earlier',
@@ -34,10 +33,7 @@ const UNTIL_0_5 = {
     /^finding,|finding is closed without a repair|got in during|can undo any company's release|the proposal has no reason/,
   /** The tenth cell, which was empty for a vote or an access whose reason only its approvers gave. */
   csvReason: /^((?:(?:"(?:[^"]|"")*"|[^",]*),){9})(?:"(?:[^"]|"")*"|[^",]*)/,
-  headline: /^changes that bypassed the log are not counted above/m,
   objection: / rejected it|had been rejected in/,
-  /** The first lines called no gap harmless. */
-  harmless: /^(?:exceptions:| ) .*(?:harmless|handled)\)/,
 };
 /** Until 0.6.0, a pipeline's key counted as a person, and a gap could be harmless although nobody had looked for deleted objects. */
 const UNTIL_0_6 = {
@@ -52,7 +48,7 @@ const TITLED = {
   csv: /^((?:[^",]*,){3},,(?:CONFIGURE|REJECT|WITHDRAW|LAPSE),)(?:"(?:[^"]|"")*"|[^",]*)/,
   table: /^((?:[^\t]*\t){3}<none>\t<none>\t(?:CONFIGURE|REJECT|WITHDRAW|LAPSE)\t)[^\t]*/,
 };
-/** The header of a CSV, and the first lines of a table, fit into this. */
+/** The header of a CSV fits into this. */
 const BEGINNING_BYTES = 4_096;
 const STATED_VERSION =
   /(?:^<meta name="generator" content="kubectl-chain |"kind":"ReportSummary".*"version":")(\d[\w.+-]{0,40})"/;
@@ -72,7 +68,7 @@ interface EarlierFormat {
 /** For a table or a CSV, which state no version. `verifyReport` says why a file cannot be read. */
 export async function earlierFormatOf(
   file: string,
-  isTable: boolean,
+  isBareTable: boolean,
   report: Report,
 ): Promise<EarlierFormat | undefined> {
   // A pipe can be read only once.
@@ -86,14 +82,8 @@ export async function earlierFormatOf(
   const hasOlderGap = Iterator.from(report.rows()).some(({ effect }) => effect?.why === NO_SEARCH_FOR_DELETIONS);
   if (UNTIL_0_6.csvHeader.test(beginning))
     return { ...UNTIL_0_6, mayHaveWritten: hasOlderGap ? () => true : apartFromTitle(countedPipeline) };
-  if (UNTIL_0_5.headline.test(beginning)) return { release: UNTIL_0_5.release, mayHaveWritten: () => true };
-  const lacksPipeline = report.summary.withPipeline > 0 && !beginning.includes(WITH_PIPELINE);
-  const callsGapHarmless = hasOlderGap && beginning.includes('harmless');
-  if (!isTable) return undefined;
-  return {
-    release: UNTIL_0_6.release,
-    mayHaveWritten: lacksPipeline || callsGapHarmless ? () => true : isSameTableRow,
-  };
+  // A table without headers does not show which release wrote it.
+  return isBareTable ? { release: UNTIL_0_6.release, mayHaveWritten: isEarlierTableRow } : undefined;
 }
 
 const apartFromTitle =
@@ -103,10 +93,10 @@ const apartFromTitle =
     return own === other || isExplained(own, other);
   };
 
-/** Other titles also give the columns other widths. */
-function isSameTableRow(expected: string, found: string): boolean {
+/** Until 0.6.0, a table listed ungoverned writes. These, and other titles, also give the columns other widths. */
+function isEarlierTableRow(expected: string, found: string): boolean {
   const [own, other] = [expected, found].map((line) => line.replaceAll(/ {3,}/g, '\t').replace(TITLED.table, '$1'));
-  return own === other;
+  return own === other || /^(?:[^\t]*\t){12}no-(?:policy|quorum)\t/.test(other ?? '');
 }
 
 /** Prints the verdict on a file, and returns its exit code. Throws CLI_FILE. */
@@ -171,10 +161,8 @@ function wasWrittenDifferently(expected: string, found: string): boolean {
 function otherVersion(line: number, expected: string, found: string): string | undefined {
   const earlier = line === 1 ? EARLIER_HEADERS.find(([, header]) => header.test(found)) : undefined;
   if (earlier !== undefined) return earlier[0];
-  if ((line <= 2 && EARLIER_HEADLINE.test(found)) || (found === '' && expected.startsWith('also recorded: ')))
-    return '0.4.0';
+  if (line === 1 && EARLIER_HEADLINE.test(found)) return '0.6.0 or earlier';
   if (expected.includes(' voted against ') && UNTIL_0_5.objection.test(found)) return UNTIL_0_5.release;
-  if (UNTIL_0_5.harmless.test(expected) && !UNTIL_0_5.harmless.test(found)) return UNTIL_0_5.release;
   const [own, stated] = [expected, found].map((text) => STATED_VERSION.exec(text)?.[1]);
   return own === undefined || stated === undefined || own === stated ? undefined : stated;
 }

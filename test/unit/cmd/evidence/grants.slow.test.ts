@@ -128,7 +128,7 @@ describe('readers name the grants of a release that was rolled back', { timeout:
     const expected = ALL.map(({ grant, basis }) => ({ grant, basis }));
     expect(rows.filter(({ type }) => type === 'change')).toMatchObject(expected);
     expect(summary).toMatchObject({ changes: 8, approved: 7 });
-    expect(await printed('report')).toMatch(/^7 governed changes: 7 with a second person\n[^]*1 bookkeeping write/);
+    expect(await printed('report')).toMatch(/^7 changes: 7 by two people\.\n[^]*1 bookkeeping write/m);
     expect(linesOf(await printed('feed', '--since=1h')).filter(({ type }) => type === 'mutation')).toMatchObject(
       expected,
     );

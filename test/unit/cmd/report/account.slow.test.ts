@@ -71,6 +71,9 @@ frozen-key    -          gamma/bob            -  key of gamma/bob was frozen
     };
   });
 
+/** The table and the page only count ungoverned writes. */
+const LISTED = TRUTH.filter(({ basis }) => basis !== 'no-policy' && basis !== 'no-quorum');
+
 const having = (text: string): string => expect.stringContaining(text) as string;
 const fieldsOf = ({ exception, basis, author, what }: (typeof TRUTH)[number]): object => ({
   exception: exception || null,
@@ -117,6 +120,11 @@ describe('a quarter with every kind of event has one account', { timeout: 300_00
       retractions: 1,
       unresolved: { length: 3 },
     });
+    expect(summary.byApproval).toMatchObject({
+      ...{ 'two-people': 4, 'two-people-access': 1, 'self-approved': 1, baseline: 1, 'other-company': 2 },
+      ...{ exemption: 2, warned: 1, 'emergency-ratified': 1, emergency: 1 },
+    });
+    expect(Object.values(summary.byApproval).reduce((sum, count) => sum + count)).toBe(summary.governed);
     expect(summary.policies.map(({ name }) => name)).toEqual(['production', 'staging', 'mutators']);
     const details = {
       earlier: { ratification: { state: 'rejected' } },
@@ -140,15 +148,16 @@ describe('a quarter with every kind of event has one account', { timeout: 300_00
       ...columns.map((i) => line.split(separator)[i]?.replace('<none>', '')),
       line.includes('UNRESOLVED'),
     ]);
-    expect(cells).toEqual(TRUTH.map((one) => [one.exception, one.basis, one.author, having(one.what), one.unresolved]));
+    const rows = format === 'csv' ? TRUTH : LISTED;
+    expect(cells).toEqual(rows.map((one) => [one.exception, one.basis, one.author, having(one.what), one.unresolved]));
   });
 
   test('as a page', async () => {
     const lines = (await printed('report', ...period, '-o=html'))
       .split('\n')
       .filter((line) => line.startsWith('<script type="application/json">['));
-    expect(lines).toHaveLength(TRUTH.length);
-    for (const [i, { exception, basis, author, what }] of TRUTH.entries())
+    expect(lines).toHaveLength(LISTED.length);
+    for (const [i, { exception, basis, author, what }] of LISTED.entries())
       for (const text of [exception, BASIS_TEXT[basis as RowBasis] ?? '', author, what])
         expect(lines[i]?.toLowerCase()).toContain(text.toLowerCase());
   });

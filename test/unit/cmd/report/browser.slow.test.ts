@@ -11,6 +11,8 @@ vi.setConfig({ testTimeout: 180_000, hookTimeout: 600_000 });
 cleanUp();
 
 const CHROMIUM = '/usr/bin/chromium';
+/** What both A4 and Letter leave between the margins, in pixels. */
+const PRINTABLE = { width: 688, height: 950 };
 const audited = eventfulPeriod(5);
 const { world } = audited;
 let browser: Browser;
@@ -20,7 +22,7 @@ let rowCount: number;
 beforeAll(async () => {
   ensurePackages({ [CHROMIUM]: 'chromium', '/usr/share/fonts/truetype/dejavu/DejaVuSans.ttf': 'fonts-dejavu-core' });
   browser = await chromium.launch({ executablePath: CHROMIUM, args: ['--disable-gpu', '--disable-quic'] });
-  html = (await world.run('report', '-o=html', '--key', keyFile(world, 'eve of beta'))).out;
+  html = (await world.run('report', '-o=html', '--all', '--key', keyFile(world, 'eve of beta'))).out;
   rowCount = (await audited.report('--since=30d')).rows.length;
 });
 afterEach(() => Promise.all(browser.contexts().map((context) => context.close())));
@@ -44,6 +46,11 @@ async function open(content: string, javaScriptEnabled = true): Promise<{ page: 
   return { page, events };
 }
 
+const bottomOf = async (page: Page, selector: string): Promise<number> => {
+  const box = await page.locator(selector).boundingBox();
+  return box === null ? Infinity : box.y + box.height;
+};
+
 const lines = (page: Page): Promise<number> => page.locator('#rows > tr').count();
 
 test('the page loads nothing, pages and filters its rows, and shows diffs; text of users stays text', async () => {
@@ -51,7 +58,7 @@ test('the page loads nothing, pages and filters its rows, and shows diffs; text 
   expect([await lines(page), await page.textContent('#count')]).toEqual([100, `Rows 1 to 100 of ${rowCount}.`]);
   await page.click('#next');
   expect(await lines(page)).toBe(rowCount - 100);
-  await page.selectOption('#kind', 'by-approval');
+  await page.selectOption('#kind', 'by-two-people');
   expect(await lines(page)).toBe(5);
   await page.locator('#rows button').first().click();
   expect(await page.locator('#rows .added').allTextContents()).toContainEqual(expect.stringContaining('web:7'));
@@ -79,29 +86,38 @@ test('its policy stops a script that somebody added', async () => {
   ]);
 });
 
-test('it prints all rows, not only those on the screen', async () => {
+test('it prints all rows with their details and no controls, and the answer fits on the first sheet', async () => {
   const { page } = await open(html);
-  await page.evaluate(
-    `addEventListener('beforeprint', () => (window.printed = document.getElementById('rows').rows.length))`,
-  );
-  expect((await page.pdf({ preferCSSPageSize: true })).subarray(0, 4).toString()).toBe('%PDF');
-  expect(await page.evaluate('window.printed')).toBe(rowCount);
+  await page.evaluate(`addEventListener('beforeprint', () => {
+    window.printed = ['#rows .title', '#rows .added'].map((selector) => document.querySelectorAll(selector).length);
+  })`);
+  expect((await page.pdf({ format: 'A4' })).subarray(0, 4).toString()).toBe('%PDF');
+  const [rows, addedLines] = await page.evaluate<number[]>('window.printed');
+  expect([rows, addedLines !== 0]).toEqual([rowCount, true]);
+  await page.emulateMedia({ media: 'print' });
+  await page.setViewportSize(PRINTABLE);
+  expect(await page.locator('nav, input, select, .paging button').filter({ visible: true }).count()).toBe(0);
+  expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(PRINTABLE.width);
+  expect(await bottomOf(page, '#answer')).toBeLessThan(PRINTABLE.height);
 });
 
-test('also without scripts, it leads with the open bypass, then the policies', async () => {
+test('even without scripts, its first screen says why it is red, and links to the rows', async () => {
   const { page } = await open(html, false);
-  expect(await page.innerText('main')).toMatch(
-    /^Unresolved at the end[^]*1 finding\.[^]*1 break-glass incident\.[^]*Policies in force[^]*Changes per day[^]*Break-glass 2 break-glass incidents[^]*2 approvals -> 1/,
-  );
-  expect(await page.locator('#unresolved tbody tr').allInnerTexts()).toEqual([
-    expect.stringMatching(/Bypass[^]*finding\/1[^]*settings/),
-    expect.stringMatching(/Bypass[^]*Create or update configmaps\/settings[^]*Not ratified yet/),
-    expect.stringContaining('Not ratified yet'),
+  expect(await page.innerText('.verdict')).toMatch(/^Red\s+Exceptions were left unresolved/);
+  expect(await bottomOf(page, 'nav')).toBeLessThan(900);
+  const firstRows: string[] = [];
+  for (const link of await page.locator('#reasons a').all())
+    firstRows.push(await page.innerText(`${await link.getAttribute('href')} tbody tr`));
+  expect(firstRows).toEqual([
+    expect.stringMatching(/Unresolved[^]*Not ratified yet/),
+    expect.stringMatching(/Unresolved[^]*finding\/1[^]*settings/),
+    expect.stringMatching(/Counts against[^]*staging/),
+    expect.stringContaining('Counts against'),
+    expect.stringContaining('Counts against'),
   ]);
   expect(await page.innerText('#policies')).toMatch(
     /production[^]*Approval by 1 organisation[^]*staging[^]*Not enforced/,
   );
-  expect(await page.locator('.good').count()).toBe(0);
 });
 
 test('it is green only if nothing is unresolved and a policy is enforced', async () => {
@@ -112,7 +128,7 @@ test('it is green only if nothing is unresolved and a policy is enforced', async
     verdicts.push(
       /class="verdict (\w+)"/.exec((await clean.world.run('report', '-o=html', '--since=150s', flag)).out)?.[1],
     );
-  expect(verdicts).toEqual(['good', 'unguarded', 'bad']);
+  expect(verdicts).toEqual(['green', 'amber', 'red']);
 });
 
 test("it links to the source of a change, as its proposer's statement", async () => {
@@ -125,16 +141,16 @@ test("it links to the source of a change, as its proposer's statement", async ()
   const { page, events } = await open((await other.world.run('report', '-o=html')).out);
   expect([await page.getAttribute('#rows a', 'href'), events]).toEqual([url, []]);
   expect(await page.innerText('#rows')).toContain('according to the proposer');
-  expect(await page.innerText('#headline')).toMatch(/^1 governed change: 1 with a second person/);
+  expect(await page.innerText('.changes')).toBe('1 change: 1 by two people.');
 });
 
-test('each figure leads to as many rows, and a telephone shows all columns', async () => {
+test('each number of changes leads to as many rows, and a telephone shows all columns', async () => {
   const { page } = await open(html);
   const figures = await page.locator('a[data-kind]').all();
-  expect(figures.length).toBeGreaterThan(6);
+  expect(figures.length).toBe(5);
   for (const figure of figures) {
     await figure.dispatchEvent('click');
-    expect(/ of (\d+)/.exec(await page.innerText('#count'))?.[1] ?? '0').toBe(await figure.innerText());
+    expect(/ of (\d+)/.exec(await page.innerText('#count'))?.[1]).toBe((await figure.innerText()).split(' ')[0]);
   }
   await page.selectOption('#kind', '');
   await page.setViewportSize({ width: 390, height: 800 });
@@ -142,7 +158,7 @@ test('each figure leads to as many rows, and a telephone shows all columns', asy
 });
 
 test('with 100,000 rows it shows a hundred at a time, and finds one', async () => {
-  const [row = ''] = /<script type="application\/json">\["change by-no-policy ungoverned".*\n/.exec(html) ?? [];
+  const [row = ''] = /<script type="application\/json">\["change ungoverned".*\n/.exec(html) ?? [];
   const { page, events } = await open(html.replace(row, row.repeat(100_001 - rowCount)));
   expect([await lines(page), await page.textContent('#count')]).toEqual([100, 'Rows 1 to 100 of 100,000.']);
   await page.fill('#search', 'staging');

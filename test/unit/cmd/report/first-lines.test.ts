@@ -15,12 +15,13 @@ import { Audited } from './quarter.ts';
 cleanUp();
 const SINCE = `--since=${new Date(START_MS + 1).toISOString()}`;
 
-/** The table and the page must begin alike. */
+/** The sentences after the verdict. The table and the page must have the same ones. */
 async function firstLines({ world }: Audited): Promise<readonly string[]> {
-  const lines = (await world.run('report', SINCE)).out.split('\n\n')[0]?.trimEnd().split('\n') ?? [];
-  const page = (await world.run('report', SINCE, '-o=html')).out.toLowerCase();
-  for (const line of lines) expect(page).toContain(line);
-  expect(page.includes('no exception was recorded')).toBe(lines.includes('exceptions: none'));
+  const [beginning = ''] = (await world.run('report', SINCE)).out.split('\n\n');
+  const [verdict = '', ...lines] = beginning.trimEnd().replaceAll('\n  ', ' ').split('\n');
+  const page = (await world.run('report', SINCE, '-o=html')).out;
+  const answer = /id="answer".*?<\/section>/s.exec(page)?.[0].replaceAll(/<[^>]*>/g, '');
+  for (const line of [verdict.replace(/ \(\w+\)\.$/, '.'), ...lines]) expect(answer).toContain(line);
   return lines;
 }
 
@@ -30,15 +31,12 @@ test('changes and incidents are counted apart, and each number says which it cou
   audited.breakGlass('INC-1', 3);
   for (const namespace of ['prod-web', 'prod-web', 'dev']) audited.change(namespace);
   expect(await firstLines(audited)).toEqual([
-    '4 governed changes: 1 with a second person, 3 without',
-    'without a second person: 3 changes by break-glass',
-    'exceptions: 1 break-glass incident (1 unresolved)',
-    'also recorded: 1 write that needed no approval',
+    '4 changes: 1 by two people, 3 in an emergency and not ratified.',
+    expect.stringMatching(/^Why: 1 break-glass incident \(unresolved\)\. .*A vote must accept/),
+    'Also recorded: 1 write that needed no approval.',
   ]);
   for (const org of ['beta', 'gamma']) audited.chain.vote(org, 2);
-  expect(await firstLines(audited)).toContain(
-    'without a second person: 3 changes by break-glass (ratified afterwards)',
-  );
+  expect(await firstLines(audited)).toContain('4 changes: 1 by two people, 3 in an emergency and ratified.');
 });
 
 test('a change under an access that others approved has a second person', async () => {
@@ -48,14 +46,14 @@ test('a change under an access that others approved has a second person', async 
   const exec = { operation: 'CONNECT', group: '', resource: 'pods', subresource: 'exec', user: 'ann@alpha' } as const;
   audited.chain.review({ ...changeOf('exec', exec), keyId: keys.keyId });
   expect(await firstLines(audited)).toEqual([
-    '1 governed change: 1 with a second person (1 of them under an approved access)',
-    'exceptions: 1 grant of access for an incident',
+    '1 change: 1 under an access that two people approved.',
+    expect.stringContaining('1 grant of access for an incident'),
   ]);
 });
 
 test.each<[MemberRole[], string]>([
-  [['member'], 'exceptions: none'],
-  [['member', 'emergency'], 'exceptions: 1 vote that weakened the rules'],
+  [['member'], 'Exceptions: none.'],
+  [['member', 'emergency'], 'Exceptions: 1 vote that weakened the rules.'],
 ])('a new colleague with the roles %j gives "%s"', async (roles, line) => {
   const audited = Audited.found();
   const member = { name: 'dan', key: signerOf('dan of alpha').publicKey, roles };
@@ -68,12 +66,15 @@ test('a ratified repair is one exception', async () => {
   const repair = { finding: 'unattributed', subject: 'objects', objects: [found('fix')], objectCount: 1 } as const;
   for (const org of ['beta', 'gamma']) audited.chain.run(findingBy(org, repair));
   expect(ratify(audited.chain, 1)).toBe('EXECUTED');
-  expect(await firstLines(audited)).toContain('exceptions: 1 finding');
+  expect(await firstLines(audited)).toEqual([
+    '1 change: 1 bypassing the gate and ratified.',
+    expect.stringMatching(/^Why: 1 finding\. /),
+  ]);
 });
 
 test.each([
-  ['dev', 'exceptions: none'],
-  ['prod-web', 'exceptions: 1 governed change let in during an outage'],
+  ['dev', 'Exceptions: none.'],
+  ['prod-web', '1 change: 1 let in during an outage.'],
 ])('a write to %s during an outage gives "%s"', async (namespace, line) => {
   const audited = Audited.found();
   const write = written({ group: 'apps', resource: 'deployments', namespace, user: 'ann@alpha' });
@@ -88,5 +89,5 @@ test('P9: a table with the first lines of an earlier release is not called forge
   const file = join(world.home, 'report.txt');
   writeFileSync(file, '0 governed changes: 0 with a second person\nexceptions: 1 gate-open\n');
   const asOf = `--as-of=${new Date(chain.nowMs).toISOString()}`;
-  expect((await world.run('report', asOf, `--verify=${file}`)).out).toMatch(/^UNPROVEN: .*0\.4\.0/);
+  expect((await world.run('report', asOf, `--verify=${file}`)).out).toMatch(/^UNPROVEN: .*0\.6\.0 or earlier/);
 });

@@ -124,7 +124,7 @@ describe('a repair during an outage', () => {
     });
     expect(summary).toMatchObject({ changes: 2, governed: 2, withoutSecondPerson: { bypass: 2 } });
     expect(summary.occurrences).toContainEqual({ kind: 'finding', category: 'finding', count: 1, unresolved: 0 });
-    expect((await world.run('report')).out).toContain('2 changes that bypassed the gate (ratified afterwards)');
+    expect((await world.run('report')).out).toContain('2 bypassing the gate and ratified');
     expect((await world.run('report', '-o=csv')).out).toMatch(
       /,deployments.apps\/web,unknown,,INC-5,.*ratified on .* by alpha\/ann, beta\/ann, gamma\/ann .*,1,,,,,\r\n/,
     );
@@ -171,7 +171,7 @@ describe('a repair during an outage', () => {
     expect(await foundRows(audited, ...period, `--as-of=${end}`)).toMatchObject([
       { unresolved: true, reason: '', ratification: { state: 'not-opened' } },
     ]);
-    expect((await audited.world.run('report', ...period)).out).not.toContain('ratified afterwards');
+    expect((await audited.world.run('report', ...period)).out).toContain('bypassing the gate and not ratified');
   });
 
   test('names who could have made it only as an inference', async () => {
@@ -301,7 +301,7 @@ test('P9: a table of 0.5.0 with a finding is not called forged', async () => {
     `${firstLines.join('\n')}\nchanges that bypassed the log are not counted above: see the findings\n`,
   );
   const { out } = await audited.world.run('report', `--as-of=${now(audited)}`, `--verify=${file}`);
-  expect(out).toMatch(/^UNPROVEN: .*0\.5\.0/);
+  expect(out).toMatch(/^UNPROVEN: .*0\.6\.0 or earlier/);
 });
 
 test('P9: a CSV of 0.5.0 still matches, and is not called forged if it lacks the row of a repair', async () => {

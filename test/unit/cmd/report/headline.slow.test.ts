@@ -50,7 +50,7 @@ async function offline(
 
 async function expectClean(audited: Audited, flags: readonly string[], isClean: boolean): Promise<void> {
   const { outcome, reason } = await offline(audited, flags);
-  expect([outcome, reason.includes('exceptions: none'), (await banner(audited, flags)) === 'good'], reason).toEqual([
+  expect([outcome, reason.includes('Exceptions: none'), (await banner(audited, flags)) === 'green'], reason).toEqual([
     'MATCH',
     isClean,
     isClean,
@@ -75,23 +75,16 @@ describe('in one company', () => {
   }
 
   test.each([
-    [2, ['ann', 'bob'], '1 governed change: 1 with a second person\nexceptions: none\n'],
-    [1, ['bob'], '1 governed change: 1 with a second person\nexceptions: none\n'],
-    [
-      1,
-      ['ann'],
-      '1 governed change: 0 with a second person, 1 without\nwithout a second person: 1 change that only the author approved\nexceptions: 1 self-approved proposal\n',
-    ],
-  ])(
-    'that needs %i votes, the report on a change of ann with the votes of %j begins: %j',
-    async (k, members, lines) => {
-      const { out } = await signedBy(k, ...members).world.run(
-        'report',
-        `--since=${new Date(START_MS + 1).toISOString()}`,
-      );
-      expect(out.slice(0, lines.length)).toBe(lines);
-    },
-  );
+    [2, ['ann', 'bob'], '1 change: 1 by two people.\nExceptions: none.\n'],
+    [1, ['bob'], '1 change: 1 by two people.\nExceptions: none.\n'],
+    [1, ['ann'], '1 change: 1 approved only by the author.\nExceptions: 1 self-approved proposal.\n'],
+  ])('that needs %i votes, the report on a change of ann with the votes of %j says: %j', async (k, members, lines) => {
+    const { out } = await signedBy(k, ...members).world.run(
+      'report',
+      `--since=${new Date(START_MS + 1).toISOString()}`,
+    );
+    expect(out).toContain(`(green).\n${lines}`);
+  });
 
   test('the page says what the policy requires in words about people', async () => {
     const { out } = await signedBy(2, 'ann', 'bob').world.run('report', '-o=html');
@@ -153,7 +146,7 @@ describe('no page is green, and no verdict without exceptions,', () => {
     const { chain, node } = newChain();
     const audited = new Audited(chain, node);
     const never = during(audited);
-    expect(await banner(audited, never)).toBe('bad');
+    expect(await banner(audited, never)).toBe('red');
     const installing = during(audited, () => chain.advance(1_000).block(...sightings(chain)));
     const installed = during(audited);
     await expectClean(audited, installed, true);
@@ -198,7 +191,7 @@ describe('no page is green, and no verdict without exceptions,', () => {
     await expectClean(audited, before, true);
     await expectClean(audited, gone, false);
     const { summary, err } = await audited.report(...gone);
-    expect(err).toMatch(/only if a finding names its object[^]*proven complete for the log only/);
+    expect(err).toMatch(/Why: 1 finding[^]*proven complete for the log only/);
     expect((await offline(audited, gone)).account?.unresolved).toEqual(summary.unresolved);
   });
 
@@ -255,7 +248,7 @@ describe('no page is green, and no verdict without exceptions,', () => {
     const warning = during(audited);
     expect(put({})).toBe('EXECUTED');
     await expectClean(audited, warning, false);
-    expect(await banner(audited, [...warning, '-n=shop'])).toBe('good');
+    expect(await banner(audited, [...warning, '-n=shop'])).toBe('green');
     await expectClean(audited, during(audited), true);
   });
 
@@ -322,7 +315,7 @@ describe('no page is green, and no verdict without exceptions,', () => {
     });
     expect(verdict).toMatchObject({
       outcome: 'MATCH',
-      reason: having('exceptions: 1 period without proof of monitoring'),
+      reason: having('Why: 1 period without proof of monitoring'),
     });
   });
 });
@@ -358,9 +351,9 @@ describe('an outage in which the member on call may repair', () => {
       return { report: out, ...(await audited.world.run('report', ...down, asOf, `--verify=${file}`)) };
     };
     expect(await verified(down[1]!.replace('until', 'as-of'))).toMatchObject({
-      report: having('exceptions: none'),
+      report: having('Exceptions: none'),
       out: expect.stringMatching(/^MATCH/) as string,
-      err: expect.stringMatching(/warning: .*exceptions: 1 gap/) as string,
+      err: expect.stringMatching(/warning: [^]*1 gap/) as string,
     });
     const asOf = new Date(audited.chain.nowMs).toISOString();
     audited.later(60_000);
@@ -375,7 +368,7 @@ test('a policy is dated from its first vote, and a time without one is not green
   const flags = during(audited, () =>
     decide(chain.advance(1_000), [{ type: 'policy-put', name: 'shop', spec, replaces: null }]),
   );
-  expect(await banner(audited, flags)).toBe('unguarded');
+  expect(await banner(audited, flags)).toBe('amber');
   decide(chain, [{ type: 'exemption-put', policy: 'shop', added: [{ users: ['keda'] }], removed: [] }]);
   expect((await world.run('report', '-o=html')).out).toMatch(
     /since [^<]*proposal\/1<.{0,30}last changed [^<]*proposal\/2/,
@@ -432,5 +425,5 @@ test('an impersonated write is no ordinary exempt one, also if it is found after
     { exception: 'exempt', count: 1 },
     { exception: null, object: 'deployments.apps/api' },
   ]);
-  expect((await offline(audited, flags)).reason).toContain('exceptions: 1 write under a false name, 1 exempt user');
+  expect((await offline(audited, flags)).reason).toMatch(/1 write under a false name.* 1 exempt user/);
 });

@@ -50,9 +50,9 @@ describe('the report', () => {
     expect(await changes()).toMatchObject([{ secondPerson: false, agreedBy: PHRASE, exception: null }]);
     const { summary } = await audited.report();
     expect(summary).toMatchObject({ withSecondPerson: 0, withoutSecondPerson: { 'one-person': 1 } });
-    expect(summary.verdict.notes.join()).toContain(PHRASE);
+    expect(summary.byApproval.pipeline).toBe(1);
     const printed = async (format: string) => (await audited.world.run('report', `-o=${format}`)).out;
-    expect(await printed('table')).toMatch(new RegExp(`1 change by ${PHRASE}[^]*deployments.*${PHRASE}`));
+    expect(await printed('table')).toMatch(new RegExp(`1 change: 1 by ${PHRASE}[^]*deployments.*${PHRASE}`));
     expect(await printed('csv')).toContain(`,no,,,,,${PHRASE},,,\r\n`);
     expect(await printed('html')).toContain(`no second person: ${PHRASE}`);
   });
@@ -119,7 +119,11 @@ describe('the report', () => {
     decide(team(chain, 'shop', 'alpha/bob'), 'eve');
     chain.block();
     const file = join(world.home, 'report');
-    const flags = [`--as-of=${new Date(chain.nowMs).toISOString()}`, `-o=${format}`];
+    const flags = [
+      `--as-of=${new Date(chain.nowMs).toISOString()}`,
+      `-o=${format}`,
+      ...(format === 'table' ? ['--no-headers'] : []),
+    ];
     const { out } = await world.run('report', ...flags);
     const earlier = out.replaceAll(/(,[^,\r]*){4}\r\n/g, '\r\n').replace('add team shop', 'team-put shop');
     const verdict = async (text: string): Promise<string> => {

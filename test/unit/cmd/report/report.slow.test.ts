@@ -271,10 +271,10 @@ describe('a period with exceptions', () => {
     expect(out).toContain(`"${MARKUP.replaceAll('"', '""')}"`);
   });
 
-  test('as a table has a line for each row, after its headline', async () => {
-    const [headline, table = ''] = (await world.run('report')).out.trimEnd().split('\n\n');
+  test('as a table with --all has a line for each row, after its headline', async () => {
+    const [headline, table = ''] = (await world.run('report', '--all')).out.trimEnd().split('\n\n');
     const lines = table.split('\n');
-    expect(headline).toMatch(/\nexceptions: 2 break-glass incidents \(1 unresolved\),[^]*1 finding \(1 unresolved\),/);
+    expect(headline).toMatch(/\nWhy: 1 break-glass incident \(unresolved\)[^]*\nWhy: 1 finding \(unresolved\)/);
     expect(lines).toHaveLength(1 + (await audited.report('--since=30d')).rows.length);
     expect(lines[2]).toMatch(/^break-glass .* alpha\/ann .* INC-4711: checkout is down; ratified on /);
   });

@@ -56,9 +56,10 @@ describe('an ordinary quarter', () => {
       expect.stringContaining('only finding/1, which was ratified'),
     ]);
     const table = await world.run('report', ...flags);
-    expect(table.out).toContain('exceptions: 1 finding (handled), 2 gaps in the records (harmless)');
-    expect(table.err.replaceAll('\nnote: ', ' ')).toContain(verdictText(summary.verdict));
-    expect((await world.run('report', ...flags, '-o=html')).out).toContain('verdict good"><h2>The controls held');
+    expect(table.out).toContain('Exceptions: 1 finding (handled), 2 gaps in the records (harmless)');
+    expect(table.out).toContain(`${summary.verdict.title} (green).`);
+    for (const note of summary.verdict.notes) expect(table.err).toContain(note);
+    expect((await world.run('report', ...flags, '-o=html')).out).toMatch(/verdict green.*<h1>The controls held/);
     expect((await world.run('report', ...flags, '-o=csv')).out).toContain('"harmless: the gate stayed closed');
     const folder = mkdtempSync(join(world.home, 'export-'));
     await world.run('export', ...flags, `--out=${folder}`);
@@ -130,7 +131,9 @@ describe('a gap counts against a report', () => {
       cluster.compare();
       expect(ratify(cluster.chain, 1)).toBe('EXECUTED');
     });
-    expect(await verdictOn(cluster, flags)).toMatch(/\(amber\)\. See: bypass.*within an hour/);
+    const { verdict } = (await cluster.report(...flags)).summary;
+    expect(verdict).toMatchObject({ level: 'amber', causes: [{ kind: 'finding' }, { kind: 'gap' }] });
+    expect(verdictText(verdict)).toContain('within an hour');
   });
 
   test('if its repair was undone without a vote', async () => {
@@ -222,7 +225,8 @@ test('a ratified bypass that no outage explains is amber', async () => {
     cluster.find(found('fix'));
     expect(ratify(cluster.chain, 1)).toBe('EXECUTED');
   });
-  expect(await verdictOn(cluster, flags)).toMatch(/\(amber\). See: bypass or failed control\./);
+  const { verdict } = (await cluster.report(...flags)).summary;
+  expect(verdict).toMatchObject({ level: 'amber', causes: [{ kind: 'finding' }] });
 });
 
 test.each(['dev', 'staging'])('the report on %s says what it lacks, and that no control applied', async (namespace) => {
@@ -232,7 +236,7 @@ test.each(['dev', 'staging'])('the report on %s says what it lacks, and that no 
   const flags = during(cluster, () => cluster.outage());
   const text = await verdictOn(cluster, flags, `-n=${namespace}`);
   expect(text).toMatch(
-    /^No policy enforced approvals here[^.]*\. During an outage, writes that need no votes may have gone through/,
+    /^Approvals were not always enforced[^.]*\. During an outage, writes that need no votes may have gone through/,
   );
 });
 
@@ -243,20 +247,4 @@ test('a report on a period that began a moment ago waits until some of it is pro
   cluster.chain.advance(2_000);
   cluster.world.onSleep = () => void cluster.chain.advance(5_000);
   expect(await verdictOn(cluster, [since])).toContain('(green)');
-});
-
-test('P9: a table that calls no gap harmless is from an earlier release, and not forged', async () => {
-  const cluster = new Outages();
-  const flags = [...during(cluster, () => restart(cluster)), `--as-of=${now(cluster)}`];
-  const file = join(cluster.world.home, 'report.txt');
-  writeFileSync(file, (await cluster.world.run('report', ...flags)).out.replace(' (harmless)', ''));
-  expect((await cluster.world.run('report', ...flags, `--verify=${file}`)).out).toMatch(/^UNPROVEN: .*0\.5\.0/);
-});
-
-test('P9: a table that calls a gap under rules 11 harmless is from release 0.6, and not forged', async () => {
-  const cluster = new Outages([], { appVersion: 11 });
-  const flags = [...during(cluster, () => restart(cluster)), `--as-of=${now(cluster)}`];
-  const file = join(cluster.world.home, 'report.txt');
-  writeFileSync(file, (await cluster.world.run('report', ...flags)).out.replace('in the records', '$& (harmless)'));
-  expect((await cluster.world.run('report', ...flags, `--verify=${file}`)).out).toMatch(/^UNPROVEN: .*0\.6\.0/);
 });

@@ -1,15 +1,14 @@
-import { isException, type RowBasis, type Exception, type Row } from '../row.ts';
+import { approvalKindOf, type ApprovalKind } from '../approval-kinds.ts';
+import { isException, isUngoverned, type Exception, type Row } from '../row.ts';
 import { markup, type Content } from '../../../../../src/text/html.ts';
 
-/** The rows that a figure counts, a section lists and the filter of the table selects. All three use `groupsOf`, so they agree. */
+/** The rows that a number counts, a section lists and the filter of the table selects. All three use `groupsOf`, so they agree. */
 export type Group =
   | Row['type']
   | Exception
-  | `by-${RowBasis}`
+  | `by-${ApprovalKind}`
   | 'governed'
-  | 'helm-history'
   | 'ungoverned'
-  | 'ungoverned-in-outage'
   | 'exception'
   | 'harmless'
   | 'unresolved'
@@ -18,17 +17,15 @@ export type Group =
   | 'not-stored';
 
 /** A section shows so many rows of its group; the table has all. */
-const SHOWN_MAX = 20;
+const SHOWN_MAX = 10;
 
 export function groupsOf(row: Row): readonly Group[] {
-  const { type, basis, exception, unresolved, operation, retracted, stored, secondPerson } = row;
+  const { type, unresolved, operation, retracted, stored } = row;
   const groups: Group[] = [type];
-  if (type === 'change' && basis !== '') groups.push(`by-${basis}`);
-  const isHelmHistory = basis === 'helm-storage' && exception === null;
-  if (type === 'change' && isHelmHistory) groups.push('helm-history');
-  else if (type === 'change') groups.push(secondPerson === undefined ? 'ungoverned' : 'governed');
+  const approval = approvalKindOf(row);
+  if (approval !== undefined) groups.push('governed', `by-${approval}`);
+  if (isUngoverned(row)) groups.push('ungoverned');
   if (isException(row)) groups.push('exception', row.exception);
-  else if (exception !== null) groups.push('ungoverned-in-outage');
   if (row.effect?.harmless === true) groups.push('harmless');
   if (unresolved) groups.push('unresolved');
   if (operation === 'REJECT') groups.push('rejection');
@@ -37,28 +34,37 @@ export function groupsOf(row: Row): readonly Group[] {
   return groups;
 }
 
-export interface Tally {
+interface Tally {
   count: number;
-  readonly first: Row[];
+  /** The first rows that count against the report, and the first of the others. */
+  readonly causes: Row[];
+  readonly others: Row[];
 }
 
 export class Groups {
   readonly #tallies = new Map<Group, Tally>();
 
-  add(row: Row): void {
+  add(row: Row, isCause: boolean): void {
     for (const group of groupsOf(row)) {
-      const tally = this.of(group);
+      const tally = this.#tallies.get(group) ?? { count: 0, causes: [], others: [] };
+      this.#tallies.set(group, tally);
       tally.count += 1;
-      if (tally.first.length < SHOWN_MAX) tally.first.push(row);
+      const rows = isCause ? tally.causes : tally.others;
+      if (rows.length < SHOWN_MAX) rows.push(row);
     }
   }
 
-  of(group: Group): Tally {
-    if (!this.#tallies.has(group)) this.#tallies.set(group, { count: 0, first: [] });
-    return this.#tallies.get(group) as Tally;
+  count(group: Group): number {
+    return this.#tallies.get(group)?.count ?? 0;
+  }
+
+  /** The first screen links to a section for the rows that count against the report, so these come first. */
+  shown(group: Group): readonly { readonly row: Row; readonly isCause: boolean }[] {
+    const { causes = [], others = [] } = this.#tallies.get(group) ?? {};
+    return [...causes, ...others].slice(0, SHOWN_MAX).map((row, i) => ({ row, isCause: i < causes.length }));
   }
 }
 
 /** A click shows the rows of the group in the table. */
-export const linkTo = (group: Group | '', text: string): Content =>
+export const linkTo = (group: Group, text: string): Content =>
   markup`<a href="#changes" data-kind=${group}>${text}</a>`;

@@ -3,7 +3,8 @@ export const SCRIPT = String.raw`
 'use strict';
 const PAGE_ROWS = 100;
 const PRINTED_ROWS_MAX = 5000;
-const FIELDS = 'groups label time basis effect reference title place author approvers reason policy appliedBy notes details source commit diff hasContent'.split(' ');
+const PRINTED_DIFF_LINES_MAX = 20;
+const FIELDS = 'groups label time approval effect title place author approvers reason notes details source commit diff hasContent'.split(' ');
 const byId = (id) => document.getElementById(id);
 const number = (count) => count.toLocaleString('en-US');
 const isIn = (row, group) => row.groups.split(' ').includes(group);
@@ -37,9 +38,11 @@ function addDetails(line, row) {
   add(cell, 'div', row.details);
   if (row.diff !== '') {
     const diff = add(cell, 'pre');
-    for (const text of row.diff.split('\n')) add(diff, 'div', text, { '+': 'added', '-': 'removed' }[text[0]] ?? '');
-  } else if (row.hasContent) add(cell, 'div', 'This page does not contain the diff. Members can read it while the nodes keep it.', 'quiet');
-  if (row.reference !== '') add(cell, 'div', 'In the log: kubectl chain show ' + row.reference, 'quiet');
+    const texts = row.diff.split('\n');
+    const rest = texts.splice(row.isOpen ? Infinity : PRINTED_DIFF_LINES_MAX);
+    for (const text of texts) add(diff, 'div', text, { '+': 'added', '-': 'removed' }[text[0]] ?? '');
+    if (rest.length > 0) add(cell, 'div', 'The diff has ' + number(texts.length + rest.length) + ' lines. To print them all, open this row in the page first.', 'quiet');
+  } else if (row.hasContent) add(cell, 'div', 'This page does not contain the diff. Members can read it until it expires.', 'quiet unprinted');
   line.after(details);
 }
 
@@ -49,7 +52,7 @@ function addSource(cell, { source, commit }) {
   add(cell, 'small', (commit === '' ? '' : 'at ' + commit.slice(0, 12) + ', ') + 'according to the proposer');
 }
 
-function addRow(body, row) {
+function addRow(body, row, isPrinted) {
   const line = add(body, 'tr');
   add(line, 'td', row.time);
   const what = add(line, 'td');
@@ -58,16 +61,15 @@ function addRow(body, row) {
   const button = add(what, 'button', row.title, 'title');
   add(what, 'small', row.place);
   add(what, 'small', row.notes);
-  for (const text of [row.basis, row.author]) add(line, 'td', text);
-  const approvers = add(line, 'td');
+  add(line, 'td', row.author);
+  const approvers = add(line, 'td', row.approval);
   for (const [, member, time] of row.approvers.matchAll(/^(.*) \((.*)\)$/gm)) add(add(approvers, 'div', member), 'small', time);
   const reason = add(line, 'td', row.reason);
   if (row.source !== '') addSource(reason, row);
-  for (const text of [row.policy, row.appliedBy]) add(line, 'td', text);
   add(line, 'td', row.effect, { yes: '', 'not checked': 'quiet' }[row.effect] ?? 'caution');
   headers.forEach((header, i) => (line.cells[i].dataset.label = header));
   button.setAttribute('aria-expanded', row.isOpen);
-  if (row.isOpen) addDetails(line, row);
+  if (row.isOpen || (isPrinted && row.details !== '')) addDetails(line, row);
   button.addEventListener('click', () => {
     row.isOpen = !row.isOpen;
     button.setAttribute('aria-expanded', row.isOpen);
@@ -76,10 +78,10 @@ function addRow(body, row) {
   });
 }
 
-function show(from, count) {
+function show(from, count, isPrinted = false) {
   const shown = matching.slice(from, from + count);
   const body = document.createDocumentFragment();
-  for (const row of shown) addRow(body, row);
+  for (const row of shown) addRow(body, row, isPrinted);
   byId('rows').replaceChildren(body);
   const range = 'Rows ' + number(from + 1) + ' to ' + number(from + shown.length) + ' of ' + number(matching.length);
   const filters = ['search', 'kind', 'from', 'to'].filter((id) => byId(id).value !== '').map((id) => id + ': ' + (byId(id).selectedOptions?.[0].text ?? byId(id).value));
@@ -118,7 +120,7 @@ for (const link of document.querySelectorAll('a[data-kind]'))
     filter();
   });
 addEventListener('beforeprint', () => {
-  show(0, PRINTED_ROWS_MAX);
+  show(0, PRINTED_ROWS_MAX, true);
   if (matching.length > PRINTED_ROWS_MAX) byId('count').append(' THE OTHER ROWS ARE NOT PRINTED: filter by date to print them in parts.');
 });
 addEventListener('afterprint', () => turn(first));

@@ -14,7 +14,7 @@ export const EXPLAINED: Readonly<Record<Exception, Explained>> = {
   ],
   finding: [
     'Bypass or failed control',
-    'Observers found a change that bypassed the gate, or a control that did not work. Such a finding stays open until it is corrected or accepted by vote.',
+    'Monitoring found a change that bypassed the gate, or a control that did not work. A finding stays open until it is corrected or accepted by vote.',
   ],
   'break-glass': [
     'Break-glass',
@@ -26,7 +26,7 @@ export const EXPLAINED: Readonly<Record<Exception, Explained>> = {
   ],
   'gate-open': [
     'Gate not fully installed',
-    'Observers had seen no gate, or the gate did not check everything that the policies cover, so changes could get in without approval.',
+    'The gate had not been confirmed, or did not check everything that the policies cover, so changes could get in without approval.',
   ],
   access: [
     'Access for an incident',
@@ -52,11 +52,11 @@ export const EXPLAINED: Readonly<Record<Exception, Explained>> = {
   ],
   'no-quorum': [
     'Let in during an outage',
-    'No decision could be reached, for example without a quorum. So a node let the change in and recorded it later, without its content.',
+    'No decision could be reached in time, so the gate let the change in and recorded it later, without its content.',
   ],
   gap: [
     'Gap in the records',
-    'Too few observers saw the gate answer, as during a restart, a crash or a time without a quorum. That is harmless if governed changes were refused during the gap, and observers compared the cluster with the log afterwards.',
+    'The gate was not seen to answer, as during a restart or an outage. That is harmless only if governed changes were refused during the gap, and the cluster was compared with the log afterwards.',
   ],
   unobserved: [
     'Not observed',
@@ -71,24 +71,25 @@ export const EXPLAINED: Readonly<Record<Exception, Explained>> = {
 /** In place of `EXPLAINED.finding`, if every finding of the period is handled. */
 export const HANDLED_REPAIRS: Explained = [
   'Repair during an outage',
-  'While the gate was down, its rules let this change pass without a vote. Observers found it afterwards, and it was accepted (ratified) by vote.',
+  'While the gate was down, its rules let this change pass without a vote. Monitoring found it afterwards, and it was accepted (ratified) by vote.',
 ];
 export const BY_SEVERITY = Object.keys(EXPLAINED) as readonly Exception[];
 
 export const GLOSSARY: readonly Explained[] = [
   ['Cluster, namespace', 'A Kubernetes installation that runs applications, and a named part of it.'],
-  ['Gate', 'The check that a change must pass before the cluster accepts (admits) it. Its parts are called webhooks.'],
+  ['Gate', 'The check that a change must pass before the cluster accepts (admits) it.'],
+  ['Log, chain', 'The signed history of changes and votes. The servers that keep it are called nodes.'],
+  ['Governed change', 'A change that a policy covers, and that therefore needs approval.'],
   [
-    'Log, chain',
-    'The history of changes and votes. Each organisation keeps a copy on its own server (node); more than two thirds of them (a quorum) sign each addition.',
+    'By two people',
+    'At least two people, who may include the author, signed the change before it got in, or a voter approved what another voter had asked for. A pipeline is not a person, and neither is any other key or account that cannot vote. If they granted access for an incident, they approved that access, not each use of it.',
   ],
-  ['Governed change', 'A change that a policy covers.'],
+  ['Proposal', 'A numbered request for approval. Voters are named as company/person.'],
   [
-    'Second person',
-    'Two people signed the change before it got in, or a voter approved what another voter had asked for. A pipeline is not a person, and neither is any other key or account that cannot vote. If they granted access for an incident, they approved that access, not each use of it.',
+    'Ratified',
+    'Accepted by a vote after the change was made. The numbers at the top count only votes within the period.',
   ],
-  ['Proposal', 'A numbered request for approval. Voters are named as organisation/person.'],
-  ['Observer', "An organisation's program that compares the cluster with the log."],
+  ['Monitoring', 'The nodes keep comparing the cluster with the log, and report each difference as a finding.'],
   ['Open zone', 'Everything that no policy covers. It can be changed even while the gate is down.'],
   [
     'Rollback',
