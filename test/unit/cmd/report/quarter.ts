@@ -125,7 +125,9 @@ export class Audited {
 
   /** By default from the first block on: no gate was seen before that. */
   async report(...flags: string[]): Promise<Ran & { summary: Summary; rows: Row[] }> {
-    const ran = await this.world.run('report', '-o=jsonl', `--since=${new Date(START_MS + 1).toISOString()}`, ...flags);
+    const hasStart = flags.some((flag) => flag.startsWith('--since'));
+    const since = hasStart ? [] : [`--since=${new Date(START_MS + 1).toISOString()}`];
+    const ran = await this.world.run('report', '-o=jsonl', ...since, ...flags);
     if (ran.out === '') throw new Error(ran.err);
     const [summary, ...rows] = ran.out
       .trimEnd()
