@@ -21,7 +21,7 @@ export async function benchReport(args: readonly string[]): Promise<void> {
     writeFileSync(join(home, 'config.yaml'), JSON.stringify({ chains: [chain] }));
     // The other nodes do not run, so only the last block proves where the period ends.
     const until = new Date((await node.reader.status()).timeMs).toISOString();
-    const words = ['report', '--until', until, '-A', '-o', 'html', '--endpoint', ...endpoints];
+    const words = ['report', '--until', until, '-A', '--all', '-o', 'html', '--endpoint', ...endpoints];
     const startedMs = performance.now();
     // With the flag of cmd/launch.
     const child = spawn(process.execPath, ['--min-semi-space-size=16', plugin, ...words], {

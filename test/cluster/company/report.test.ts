@@ -40,7 +40,7 @@ async function accountOf(period: string): Promise<{ lines: readonly string[]; ba
   const verdict = await chain(null, `verify --bundle ${folder} --offline ${period} -o jsonpath={.reason}`);
   const [title = '', ...lines] = table.split('\n\n')[0]?.trimEnd().replaceAll('\n  ', ' ').split('\n') ?? [];
   for (const text of [title, lines.join(' ')]) expect(verdict).toContain(text);
-  for (const line of lines) expect(page.replaceAll(/<[^>]*>/g, '')).toContain(line);
+  for (const line of lines) expect(page.replaceAll(/<[^>]*>/g, '')).toContain(line.replace(/^- /, ''));
   return { lines, banner: /class="verdict (\w+)"/.exec(page)?.[1] };
 }
 
@@ -70,7 +70,7 @@ test('P6: a period that ends while the member on call repairs without the node i
   await world.playground.startNode(0);
   await expect.poll(() => chain(null, `report ${period}`), { timeout: 90_000, interval: 2_000 }).toContain('1 gap');
   expect(await accountOf(period)).toMatchObject({
-    lines: expect.arrayContaining([expect.stringMatching(/^Why: 1 gap in the records \(unresolved\)/)]),
+    lines: expect.arrayContaining([expect.stringMatching(/^- 1 gap in the records \(unresolved\)/)]),
     banner: 'red',
   });
 });

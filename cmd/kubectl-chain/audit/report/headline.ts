@@ -11,11 +11,11 @@ import { numberText } from './progress.ts';
 
 export interface Phrase {
   readonly text: string;
-  /** The rows that it counts. */
-  readonly group?: Group;
+  /** The rows that it counts, or the section of the page that explains it. */
+  readonly group?: Group | 'policies';
 }
 
-/** Reads "LABEL: PHRASE, PHRASE. EXPLANATION". */
+/** Reads "LABEL PHRASE, PHRASE. EXPLANATION". */
 export interface Line {
   readonly label: string;
   readonly phrases: readonly Phrase[];
@@ -24,15 +24,17 @@ export interface Line {
 
 const TIMES_NAMED_MAX = 3;
 
-export const headline = (summary: Summary): readonly Line[] => [
-  changesLine(summary),
-  ...reasonLines(summary),
-  ...otherLines(summary),
-];
+export const WHY = 'Why it is not green:';
+
+export function headline(summary: Summary): readonly Line[] {
+  const reasons = reasonLines(summary);
+  const heading = reasons.length === 0 ? [] : [{ label: WHY, phrases: [] }];
+  return [changesLine(summary), ...heading, ...reasons, ...otherLines(summary)];
+}
 
 /** A terminal wraps between these, so that each count stays on one line with its noun. */
 export const piecesOf = ({ label, phrases, explanation }: Line): readonly string[] => [
-  `${label}:`,
+  label,
   ...phrases.map(({ text }, i) => `${text}${i < phrases.length - 1 ? ',' : '.'}`),
   ...(explanation?.split(' ') ?? []),
 ];
@@ -41,23 +43,34 @@ export const lineText = (line: Line): string => piecesOf(line).join(' ');
 
 export function changesLine({ byApproval }: Summary): Line {
   const total = APPROVAL_KINDS.reduce((sum, kind) => sum + byApproval[kind], 0);
-  if (total === 0) return { label: 'Changes that needed approval', phrases: [{ text: 'none' }] };
+  if (total === 0) return { label: 'Changes that needed approval:', phrases: [{ text: 'none' }] };
   const phrases = APPROVAL_KINDS.filter((kind) => byApproval[kind] > 0).map((kind): Phrase => ({
     text: `${numberText(byApproval[kind])} ${APPROVAL_TEXT[kind]}`,
     group: `by-${kind}`,
   }));
-  return { label: amount(total, 'change'), phrases };
+  return { label: `${amount(total, 'change')}:`, phrases };
 }
 
-/** Why the verdict is not green. */
 export function reasonLines({ verdict, unenforced, problems }: Summary): readonly Line[] {
-  const explanationOf = ({ category }: Occurrence): string =>
-    category === 'incomplete' ? `${capitalised(problems.join('; '))}.` : EXPLAINED[category][1];
-  const times = someOf(unenforced.map(periodWords), TIMES_NAMED_MAX);
+  const lines = verdict.causes.map((cause): Line => ({
+    label: '-',
+    phrases: [phraseOf(cause)],
+    explanation: explanationOf(cause, problems),
+  }));
+  if (unenforced.length === 0) return lines;
+  const text = `No policy was enforced ${someOf(unenforced.map(periodWords), TIMES_NAMED_MAX)}`;
   return [
-    ...verdict.causes.map((one) => ({ label: 'Why', phrases: [phraseOf(one)], explanation: explanationOf(one) })),
-    ...(unenforced.length > 0 ? [{ label: 'Why', phrases: [{ text: `no policy was enforced ${times}` }] }] : []),
+    ...lines,
+    { label: '-', phrases: [{ text, group: 'policies' }], explanation: 'Changes needed no approval then.' },
   ];
+}
+
+function explanationOf({ category, unresolved }: Occurrence, problems: readonly string[]): string {
+  if (category === 'incomplete') return `${capitalised(problems.join('; '))}.`;
+  if (category !== 'break-glass' && category !== 'ticket') return EXPLAINED[category][1];
+  return unresolved > 0
+    ? 'Somebody made emergency changes without approval, and no vote had accepted them by the end of the period.'
+    : 'At the end of the period, somebody could still make emergency changes without approval.';
 }
 
 export function otherLines(summary: Summary): readonly Line[] {
@@ -74,10 +87,10 @@ export function otherLines(summary: Summary): readonly Line[] {
   ];
   const lines: readonly Line[] = [
     {
-      label: verdict.causes.length > 0 ? 'Other exceptions' : 'Exceptions',
+      label: verdict.causes.length > 0 ? 'Other exceptions:' : 'Exceptions:',
       phrases: occurrences.length === 0 ? [{ text: 'none' }] : exceptions,
     },
-    { label: 'Also recorded', phrases: writes.map((text) => ({ text })) },
+    { label: 'Also recorded:', phrases: writes.map((text) => ({ text })) },
   ];
   return lines.filter(({ phrases }) => phrases.length > 0);
 }

@@ -69,7 +69,7 @@ export async function report(terminal: Terminal, options: ReportOptions): Promis
         for (const line of [...firstLines, ...summary.verdict.notes]) tell(terminal, `note: ${line}`);
         terminal.stderr(summaryNote(made, output));
         // Nobody verifies a table that was only shown on a screen.
-        if (output !== 'table' || terminal.columns === undefined)
+        if (output !== 'table' || !terminal.isStdoutTerminal)
           tell(terminal, `note: to verify it: kubectl chain report ${flags} --verify FILE`);
         if (output === 'html' && identity === undefined && Number(maxDiffs) > 0)
           terminal.stderr('note: the page has no diffs: only members may read contents; use --key\n');

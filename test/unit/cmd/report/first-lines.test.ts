@@ -21,7 +21,7 @@ async function firstLines({ world }: Audited): Promise<readonly string[]> {
   const [verdict = '', ...lines] = beginning.trimEnd().replaceAll('\n  ', ' ').split('\n');
   const page = (await world.run('report', SINCE, '-o=html')).out;
   const answer = /id="answer".*?<\/section>/s.exec(page)?.[0].replaceAll(/<[^>]*>/g, '');
-  for (const line of [verdict.replace(/ \(\w+\)\.$/, '.'), ...lines]) expect(answer).toContain(line);
+  for (const line of [verdict.replace(/ \(\w+\)\.$/, '.'), ...lines]) expect(answer).toContain(line.replace(/^- /, ''));
   return lines;
 }
 
@@ -32,7 +32,8 @@ test('changes and incidents are counted apart, and each number says which it cou
   for (const namespace of ['prod-web', 'prod-web', 'dev']) audited.change(namespace);
   expect(await firstLines(audited)).toEqual([
     '4 changes: 1 by two people, 3 in an emergency and not ratified.',
-    expect.stringMatching(/^Why: 1 break-glass incident \(unresolved\)\. .*A vote must accept/),
+    'Why it is not green:',
+    expect.stringMatching(/^- 1 break-glass incident \(unresolved\)\. .*no vote had accepted/),
     'Also recorded: 1 write that needed no approval.',
   ]);
   for (const org of ['beta', 'gamma']) audited.chain.vote(org, 2);
@@ -45,10 +46,9 @@ test('a change under an access that others approved has a second person', async 
   grantAccess(audited.chain);
   const exec = { operation: 'CONNECT', group: '', resource: 'pods', subresource: 'exec', user: 'ann@alpha' } as const;
   audited.chain.review({ ...changeOf('exec', exec), keyId: keys.keyId });
-  expect(await firstLines(audited)).toEqual([
-    '1 change: 1 under an access that two people approved.',
-    expect.stringContaining('1 grant of access for an incident'),
-  ]);
+  expect((await firstLines(audited)).join('\n')).toMatch(
+    /^1 change: 1 under an access that two people approved\.[^]*1 grant of access/,
+  );
 });
 
 test.each<[MemberRole[], string]>([
@@ -68,7 +68,8 @@ test('a ratified repair is one exception', async () => {
   expect(ratify(audited.chain, 1)).toBe('EXECUTED');
   expect(await firstLines(audited)).toEqual([
     '1 change: 1 bypassing the gate and ratified.',
-    expect.stringMatching(/^Why: 1 finding\. /),
+    'Why it is not green:',
+    expect.stringMatching(/^- 1 finding\. /),
   ]);
 });
 

@@ -191,7 +191,7 @@ describe('no page is green, and no verdict without exceptions,', () => {
     await expectClean(audited, before, true);
     await expectClean(audited, gone, false);
     const { summary, err } = await audited.report(...gone);
-    expect(err).toMatch(/Why: 1 finding[^]*proven complete for the log only/);
+    expect(err).toMatch(/- 1 finding[^]*proven complete for the log only/);
     expect((await offline(audited, gone)).account?.unresolved).toEqual(summary.unresolved);
   });
 
@@ -315,7 +315,7 @@ describe('no page is green, and no verdict without exceptions,', () => {
     });
     expect(verdict).toMatchObject({
       outcome: 'MATCH',
-      reason: having('Why: 1 period without proof of monitoring'),
+      reason: having('- 1 period without proof of monitoring'),
     });
   });
 });

@@ -274,7 +274,7 @@ describe('a period with exceptions', () => {
   test('as a table with --all has a line for each row, after its headline', async () => {
     const [headline, table = ''] = (await world.run('report', '--all')).out.trimEnd().split('\n\n');
     const lines = table.split('\n');
-    expect(headline).toMatch(/\nWhy: 1 break-glass incident \(unresolved\)[^]*\nWhy: 1 finding \(unresolved\)/);
+    expect(headline).toMatch(/\n- 1 break-glass incident \(unresolved\)[^]*\n- 1 finding \(unresolved\)/);
     expect(lines).toHaveLength(1 + (await audited.report('--since=30d')).rows.length);
     expect(lines[2]).toMatch(/^break-glass .* alpha\/ann .* INC-4711: checkout is down; ratified on /);
   });

@@ -115,7 +115,7 @@ function verifySection({ summary, scope, decisions }: Report): Content {
     <pre id="command">kubectl chain report ${flagsOf(scope)} -o html --verify report.html</pre>
     <p>The MATCH line shows the hash that identifies the chain. Ask at least two ${isOneCompany ? 'members' : 'organisations'} to confirm that their chain has this hash:</p>
     <pre>${genesis}</pre>
-    <p>Without access to a node, ask a member to run the first of these commands. The second checks the exported files offline, and proves the report as it stood at the end of the period.</p>
+    <p>Without access to a node, ask a member to run the first of these commands. The second checks the exported files offline, and proves the report for all namespaces, as it stood at the end of the period.</p>
     <pre>kubectl chain export ${period} --out evidence
 kubectl chain verify --bundle evidence --offline --genesis ${genesis} ${period}</pre>
     <p class="quiet">State of the log on ${shortTime(asOf)}: block ${log.height}, ${amount(log.size, 'record')} with the root hash ${log.root}. The period has ${numberText(log.to - log.from)} of them.</p>
@@ -132,9 +132,9 @@ function shownRow(row: Row): readonly unknown[] {
   const facts = [
     ...when(proposal !== null, `Proposal ${proposal}.`),
     ...when(policies.length > 0, `Policy ${policies.join(', ')}.`),
-    ...when(basis !== '', `Why it got in: ${basis && BASIS_TEXT[basis]}.`),
+    ...when(basis !== '', `Basis: ${basis && BASIS_TEXT[basis]}.`),
     ...when(appliedBy !== '', `Applied by ${appliedBy}.`),
-    ...when(reference !== '', `In the log: kubectl chain show ${reference}`),
+    ...when(reference !== '', `See: kubectl chain show ${reference}`),
   ];
   const details = [
     facts.join(' '),

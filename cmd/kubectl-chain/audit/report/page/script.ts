@@ -63,7 +63,7 @@ function addRow(body, row, isPrinted) {
   add(what, 'small', row.notes);
   add(line, 'td', row.author);
   const approvers = add(line, 'td', row.approval);
-  for (const [, member, time] of row.approvers.matchAll(/^(.*) \((.*)\)$/gm)) add(add(approvers, 'div', member), 'small', time);
+  for (const [, member, time] of row.approvers.matchAll(/^(.*) \((.*)\)$/gm)) add(add(approvers, 'div', member + ' '), 'small', time);
   const reason = add(line, 'td', row.reason);
   if (row.source !== '') addSource(reason, row);
   add(line, 'td', row.effect, { yes: '', 'not checked': 'quiet' }[row.effect] ?? 'caution');

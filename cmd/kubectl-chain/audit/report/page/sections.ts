@@ -30,7 +30,11 @@ export function exceptionSection({ occurrences, verdict }: Summary, groups: Grou
   const explained = { ...EXPLAINED, ...(areHandled && { finding: HANDLED_REPAIRS }) };
   const kinds = new Set([...verdict.causes.map(({ category }) => category), ...BY_SEVERITY]);
   const articles = [...kinds].map((kind) => article(groups, kind, explained[kind], sizeOf(kind) || undefined));
-  return articles.some(Boolean) && markup`<section id="exceptions"><h2>Exceptions</h2>${articles}</section>`;
+  return (
+    articles.some(Boolean) &&
+    markup`<section id="exceptions"><h2>Exceptions</h2>
+    <p>These events deserve a review. ${verdict.causes.length === 0 ? 'None of them counts against the verdict.' : 'Those that count against the verdict are marked.'}</p>${articles}</section>`
+  );
 }
 
 export function objectionSection({ retractions }: Summary, groups: Groups): Content {
@@ -71,7 +75,7 @@ export function filterOptions(groups: Groups): Content {
 function article(groups: Groups, group: Group, [title, meaning]: Explained, size?: string): Content {
   const count = groups.count(group);
   if (count === 0) return false;
-  return markup`<article id=${group}><h3>${title} <span class="badge">${size ?? amount(count, 'row')}</span></h3><p>${meaning}</p>${rowTable(groups, group)}</article>`;
+  return markup`<article id=${group}><h3>${size ?? `${title}: ${numberText(count)}`}</h3><p>${meaning}</p>${rowTable(groups, group)}</article>`;
 }
 
 function rowTable(groups: Groups, group: Group): Content {

@@ -2,7 +2,7 @@ export const STYLE = `
 :root { --ink: #1b2430; --quiet: #5a6573; --line: #d9dee5; --blue: #24599c; --red: #b3261e; --amber: #8a5200; --green: #17663a; }
 * { box-sizing: border-box; print-color-adjust: exact; }
 body { max-width: 1120px; margin: 0 auto; padding: 32px 24px; font: 15px/1.45 system-ui, sans-serif; color: var(--ink); background: #fff; }
-h1 { margin: 8px 0; font-size: 1.8em; line-height: 1.25; overflow-wrap: anywhere; }
+h1 { margin: 8px 0; font-size: 1.8em; line-height: 1.25; text-wrap: balance; overflow-wrap: anywhere; }
 h2 { margin: 40px 0 8px; padding-bottom: 6px; border-bottom: 2px solid var(--ink); font-size: 1.4em; break-after: avoid; }
 h3 { margin: 24px 0 2px; font-size: 1.1em; break-after: avoid; }
 p { margin: 6px 0; overflow-wrap: anywhere; }
@@ -19,13 +19,13 @@ small { display: block; font-size: 0.9em; }
 .verdict.red { --level: var(--red); background: #fcedec; }
 .level { padding: 1px 10px; border: 2px solid; border-radius: 4px; color: var(--level); font-weight: 700; }
 .changes { font-size: 1.25em; }
-#reasons { margin: 12px 0 0; padding: 0; list-style: none; }
-#reasons li { margin-top: 6px; }
+.changes + b { display: block; margin-top: 14px; }
+#reasons { margin: 0; padding-left: 1.2em; }
+#reasons li { margin-top: 4px; }
 dl { display: grid; grid-template-columns: max-content 1fr; gap: 4px 20px; }
 dt { font-weight: 600; }
 dd { margin: 0; }
 .badge { display: inline-block; margin-right: 6px; padding: 0 8px; border-radius: 9px; background: #e6ebf1; font-size: 0.85em; font-weight: 600; }
-h3 .badge { font-size: 0.8em; vertical-align: middle; }
 .badge.exception { background: #fbe3b8; }
 .badge.handled { background: #dff3e5; color: var(--green); }
 .badge.unresolved { background: var(--red); color: #fff; }
@@ -40,9 +40,11 @@ th:first-child { width: 8em; }
 .listed th:nth-child(4) { width: 15%; }
 .policies th:first-child { width: 17%; }
 td div + div { margin-top: 3px; }
-#table th:nth-child(2) { width: 32%; }
-#table th:nth-child(3) { width: 13%; }
-#table th:nth-child(6) { width: 10%; }
+#table th:nth-child(2) { width: 27%; }
+#table th:nth-child(3) { width: 12%; }
+#table th:nth-child(4) { width: 26%; }
+#table th:nth-child(6) { width: 9%; }
+#table td:nth-child(4) small { display: inline-block; }
 .details { padding: 10px 16px; background: #f8f9fb; }
 pre { margin: 8px 0; padding: 10px 12px; border: 1px solid var(--line); border-radius: 4px; background: #fff; font: 0.9em/1.45 ui-monospace, monospace; white-space: pre-wrap; overflow-wrap: anywhere; }
 .added { background: #dff3e5; }

@@ -90,6 +90,7 @@ export const GLOSSARY: readonly Explained[] = [
     'Accepted by a vote after the change was made. The numbers at the top count only votes within the period.',
   ],
   ['Monitoring', 'The nodes keep comparing the cluster with the log, and report each difference as a finding.'],
+  ['Break-glass', 'The right of a person on call to make changes without approval, for a short time.'],
   ['Open zone', 'Everything that no policy covers. It can be changed even while the gate is down.'],
   [
     'Rollback',
