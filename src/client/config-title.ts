@@ -7,6 +7,7 @@ import { openDescriptor, type NodeDescriptor } from '../ledger/descriptor.ts';
 import type { ConfigChange } from '../types/config-change.ts';
 import { versionActivatedBy } from './upgrade-marks.ts';
 import type { AccessGrant } from '../modules/access/types.ts';
+import { weeklyText } from './sentences/without-votes.ts';
 import { timeOf } from './time-text.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import type { ClusterRecord, Member } from '../types/chain.ts';
@@ -248,9 +249,12 @@ export function configSentence(change: ConfigChange, n: Naming = ALL_NAMES, know
     case 'brake-plan': {
       const namespaces = [...new Set(change.match.flatMap((one) => one.namespaces ?? ['*']))];
       const where = namespaces.includes('*') ? '' : inNamespaces({ namespaces });
-      return say`plan a brake${where} from ${moment(timeOf(change.fromMs))} until ${moment(timeOf(change.untilMs))}`;
+      const recurs = change.weekly === undefined ? '' : ` ${weeklyText(change.weekly)},`;
+      return say`plan a brake${where}${recurs} from ${moment(timeOf(change.fromMs))} until ${moment(timeOf(change.untilMs))}`;
     }
     case 'brake-end':
+      if (change.resumesMs !== undefined)
+        return say`skip the planned ${subject} from ${moment(timeOf(change.untilMs))} until ${moment(timeOf(change.resumesMs))}`;
       return say`${change.untilMs === 0 ? say`end` : say`shorten`} the planned ${subject}`;
     case 'access-grant':
       return known.hasDetails

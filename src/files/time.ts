@@ -67,10 +67,10 @@ function momentIn(timeZone: string, written: Temporal.PlainDateTime, offset: str
 }
 
 /** The same letters mean different zones in different countries. */
-const isAbbreviation = (zone: string): boolean => /^(?!utc$|gmt$)[a-z]{1,4}$/i.test(zone);
+export const isAbbreviation = (zone: string): boolean => /^(?!utc$|gmt$)[a-z]{1,4}$/i.test(zone);
 
 /** Temporal throws a RangeError for a value that does not exist. */
-function ifValid<T>(make: () => T): T | undefined {
+export function ifValid<T>(make: () => T): T | undefined {
   try {
     return make();
   } catch (error) {

@@ -1,13 +1,14 @@
 import { isLeaver } from '../governance/members/leavers.ts';
 import { isPage } from '../governance/members/passkeys.ts';
 import { isPasskey } from '../types/passkey.ts';
-import { say, words, type Sentence, type Text } from '../text/sentence.ts';
+import { moment, say, words, type Sentence, type Text } from '../text/sentence.ts';
 import {
   brakedText,
   brakeSentence,
   breakGlassSentence,
   incidentSentence,
   plannedBrakeSentence,
+  weeklyText,
 } from '../client/sentences/without-votes.ts';
 import { inNamespaces } from '../client/sentences/scope.ts';
 import { personText, quoted, type Naming } from '../client/sentences/naming.ts';
@@ -16,7 +17,7 @@ import { keyIdOf } from '../crypto/index.ts';
 import { KEY, orgKey } from '../execution/state-keys.ts';
 import { BRAKES_KEY, breakGlassKey, PLANNED_BRAKES_KEY } from '../modules/emergency/state-keys.ts';
 import { openIn, teamField } from '../modules/emergency/holders.ts';
-import type { Brake, PlannedBrake } from '../modules/emergency/types.ts';
+import type { Brake, PlannedBrake, Weekly } from '../modules/emergency/types.ts';
 import { stateDocument } from '../replica/state-document.ts';
 import type { OrgId } from '../types/brand.ts';
 import { accessNotices } from './access.ts';
@@ -82,16 +83,25 @@ function brakeNotice(brake: Brake, n: Naming): [string, Notice] {
   return [`brake/${org}/${sinceMs}`, { ...open, endText }];
 }
 
+/** A weekly brake is told once when its first period begins, and once after its last: twice a week would teach people to ignore the chat. */
 function plannedBrakeNotice(brake: PlannedBrake, n: Naming, nowMs: number): [string, Notice] {
-  const { id, clusters, match, reason, sinceMs, untilMs } = brake;
+  const { id, clusters, match, reason, sinceMs, untilMs, weekly } = brake;
   const until = timeOf(untilMs);
   const namespaces = namespacesOfScopes(match);
   const data = { proposal: id, clusters, from: timeOf(sinceMs), until, reason, namespaces };
-  const open = notice('open', plannedBrakeSentence({ ...brake, until }, n), 'status', data, namespaces);
+  // Every round of posts lists this notice, so the rule is checked only when it is told.
+  const message = () =>
+    weekly === undefined
+      ? notice('open', plannedBrakeSentence({ ...brake, until }, n), 'status', data).message()
+      : notice('open', weeklySentence(brake, weekly, n), 'status', { ...data, weekly: true }).message();
+  const open = { eventType: 'open', isLast: false, message, namespaces: () => namespaces };
   const endText = say`the planned brake/${id} for ${quoted(reason)} has ended, and no longer stops ${brakedText(brake, n)}`;
   // It is listed before its start too, so that a replica with a slower clock does not take it for ended.
   return [`brake/${id}`, nowMs < sinceMs ? { ...open, eventType: undefined } : { ...open, endText }];
 }
+
+const weeklySentence = (brake: PlannedBrake, weekly: Weekly, n: Naming): Sentence =>
+  say`the planned brake/${brake.id} stops new ${brakedText(brake, n)} ${weeklyText(weekly)}, until ${moment(timeOf(brake.untilMs))}: ${quoted(brake.reason)}`;
 
 function breakGlassNotices(
   reader: NoticeReader,

@@ -83,6 +83,8 @@ export const FINDINGS_OPEN_MAX = 1_000;
 export const FINDING_EPISODES_OPEN_MAX = 16;
 /** The committee's brakes that are coming or running. */
 export const PLANNED_BRAKES_MAX = 20;
+/** One for each day of a leap year, and one that began the day before. */
+export const BRAKE_PERIODS_MAX = 367;
 /** What a brake or an emergency covers. */
 export const SCOPE_ENTRIES_MAX = 16;
 export const SCOPE_LIST_MAX = 16;

@@ -140,6 +140,8 @@ export const SINCE_VERSION = {
   leavers: 12,
   /** Members can vote with a passkey on their organisation's page, where a policy allows that. */
   passkeys: 12,
+  /** A planned brake can have many periods, and a vote can skip one. */
+  weeklyBrakes: 12,
 } as const;
 
 /** The rules of the last release. A chain with older rules can only be read, exported, verified, backed up and voted to newer ones. */

@@ -26,10 +26,16 @@ function passLines({ toPass, proposal }: PlannedStop, hasVotes: boolean, sender:
   ];
 }
 
+/** Nobody should give up a year of weekends for one release. */
+function endLine({ id, weekly }: PlannedStop, sender: Sender | undefined): string {
+  const [effect, flag] = weekly === undefined ? ['ends', '--release'] : ['skips this period of', '--skip'];
+  return memberCommand(sender, `To ask for a vote that ${effect} the brake`, `kubectl chain propose brake ${flag} ${id}`);
+}
+
 /** The ways on for a change that has its votes. */
 export const plannedBrakeLines = (stop: PlannedStop, sender: Sender | undefined): readonly string[] => [
   ...passLines(stop, true, sender),
-  memberCommand(sender, 'To ask for a vote that ends the brake', `kubectl chain propose brake --release ${stop.id}`),
+  endLine(stop, sender),
 ];
 
 /** For a change that still lacks votes. The usual advice would lead to an approval that the brake stops. */

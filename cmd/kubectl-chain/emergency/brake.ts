@@ -17,7 +17,8 @@ import { confirm } from '../core/terminal/confirm.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 import { usageError } from '../../../src/errors/usage-error.ts';
 import { brakeNumber } from '../../../src/review/context/planned-brakes.ts';
-import { movePlannedBrake, planBrake, type PlanOptions } from './plan-brake.ts';
+import { checkStopsSomething } from './brake-problems.ts';
+import { endBrake, followBrake, planBrake, readPlannedBrake, skipPeriods, type PlanOptions } from './plan-brake.ts';
 import { plainly } from '../core/terminal/tell.ts';
 
 const hourMs = 3_600_000;
@@ -43,6 +44,7 @@ export async function brake(terminal: Terminal, words: readonly string[], option
       evaluateOnState(session.reader, (docs) => {
         const reach = asEngagedBy(docs, signerOf(signer), { clusters, match });
         checkMayEngage(docs, signerOf(signer), reach);
+        checkStopsSomething(docs, reach, 'engaged');
         return reach;
       });
     const presumed = await signerBeforePassphrase(session, options);
@@ -74,22 +76,33 @@ export interface BrakeVoteOptions extends PlanOptions {
   readonly namespace?: readonly string[];
   readonly release?: string;
   readonly extend?: string;
+  readonly skip?: string;
+  readonly on?: string;
 }
 
 /** Only a vote plans a brake, or moves the end of a brake. It takes effect with the last vote that is needed. */
 export function proposeBrake(terminal: Terminal, words: readonly string[], options: BrakeVoteOptions): Promise<void> {
-  const { release, extend, from, until, namespace } = options;
-  const name = release ?? extend;
-  if (name === undefined && (from ?? until ?? options.for ?? namespace) !== undefined)
+  const { release, extend, skip, on, from, until, weekly, timeZone, namespace } = options;
+  const [name, ...others] = [release, extend, skip].filter((one) => one !== undefined);
+  if (on !== undefined && skip === undefined) throw usageError('--on works only with --skip');
+  if (name === undefined && (from ?? until ?? options.for ?? weekly ?? namespace) !== undefined)
     return planBrake(terminal, scopesOf(words, namespace), () => reasonOf(options), options);
-  if (name === undefined || (release !== undefined && extend !== undefined))
+  if (name === undefined || others.length > 0)
     throw usageError(
-      'to plan a brake, use --from TIME --until TIME --reason TEXT; to change an existing brake, use either --release ORG, or --extend ORG with --for DURATION',
+      'to plan a brake, use --from TIME --until TIME or --weekly RULE, with --reason TEXT; to change an existing brake, use one of --release ORG, --extend ORG with --for DURATION, and --skip ID',
     );
-  if ((from ?? namespace ?? options.allClusters ?? words[0]) !== undefined)
+  if ((from ?? weekly ?? timeZone ?? namespace ?? options.allClusters ?? words[0]) !== undefined)
     throw usageError(
-      '--from, --namespace, --all-clusters and resource types are only for planning a brake; leave them out with --release and --extend',
+      '--from, --weekly, --time-zone, --namespace, --all-clusters and resource types are only for planning a brake; leave them out with --release, --extend and --skip',
     );
+  if (skip !== undefined) {
+    const id = brakeNumber(skip);
+    if (id === undefined || (until ?? options.for) !== undefined)
+      throw usageError('--skip takes the number of a weekly brake, and no other time than --on DAY');
+    return proposeConfig(terminal, options, async (session) =>
+      skipPeriods(await readPlannedBrake(session, id), on, terminal.nowMs()),
+    );
+  }
   if (until !== undefined && options.for !== undefined) throw usageError('use either --until or --for');
   if (release !== undefined && options.for !== undefined)
     throw usageError('--for works with --extend, but not with --release');
@@ -102,10 +115,10 @@ export function proposeBrake(terminal: Terminal, words: readonly string[], optio
         [org, `${org}/${member}`, team].includes(name) || plainly(terminal, `${org}/${member}`) === name,
     );
     const id = named.length === 0 ? brakeNumber(name) : undefined;
-    if (id !== undefined)
-      return [
-        await movePlannedBrake(session, identity, id, { until, moreMs: extend === undefined ? undefined : moreMs }),
-      ];
+    if (id !== undefined) {
+      const planned = await readPlannedBrake(session, id);
+      return [extend === undefined ? endBrake(planned, until, nowMs) : await followBrake(session, identity, planned, options)];
+    }
     if (until !== undefined)
       throw usageError('--until works only for a planned brake; specify that brake by its number');
     const engaged = named.filter(({ untilMs }) => nowMs < untilMs);

@@ -24,12 +24,17 @@ export const emergencyCommands: readonly CommandDefinition[] = [
   {
     usage: 'propose brake [what...]',
     description:
-      'propose a brake that blocks changes during a holiday or change freeze, or release or extend a brake; no delay follows the vote',
+      'propose a brake that blocks changes during a change freeze or every week, or release, extend or skip a brake; no delay follows the vote',
     examples: [
       [
         'Propose to block new changes in shop for three days',
         'propose brake -n shop --from 2027-12-24 --until 2027-12-26 --reason holidays',
       ],
+      [
+        'Propose to block them every weekend, for a year',
+        'propose brake -n shop --weekly "Fri 16:00 to Mon 08:00" --time-zone Europe/Berlin --reason weekends',
+      ],
+      ['Propose to skip one weekend of that brake', 'propose brake --skip 12 --on 2027-11-27'],
       ['Propose to end or cancel the planned brake/12', 'propose brake --release 12'],
       ['Propose to release the brake that the organisation alpha engaged', 'propose brake --release alpha'],
       ['Propose to extend that brake by four hours', 'propose brake --extend alpha --for 4h'],
@@ -48,8 +53,15 @@ export const emergencyCommands: readonly CommandDefinition[] = [
         )
         .option(
           '--until <time>',
-          'when the brake ends, at most 90d after its start; a date without a time includes that whole day. With --release or --extend: the new end',
+          'when the brake ends, at most 90d after its start, or 366d with --weekly; a date without a time includes that whole day. With --release or --extend: the new end',
         )
+        .option(
+          '--weekly <rule>',
+          'hold only at these times of each week, such as "Fri 16:00 to Mon 08:00" or "Mon-Thu 18:00 to 08:00"; for a year, unless you give --until or --for',
+        )
+        .option('--time-zone <name>', 'the time zone of --weekly and of its --from and --until, such as Europe/Berlin (default: that of this machine)')
+        .option('--skip <id>', 'skip the running or next period of the weekly brake with this number')
+        .option('--on <day>', 'with --skip: skip the period that begins or holds on this day instead')
         .option(
           '--release <org>',
           'the brake to release: ORG for all brakes of an organisation, [ORG/]MEMBER for the brake of one member, TEAM for those of a team, or the number of a planned brake',
@@ -58,7 +70,7 @@ export const emergencyCommands: readonly CommandDefinition[] = [
           '--extend <org>',
           'the brake to extend: ORG, [ORG/]MEMBER or TEAM (to at most 24h from now), or the number of a planned brake',
         )
-        .option('--for <duration>', 'how long a planned brake lasts; with --extend, how much time to add (default 1h)'),
+        .option('--for <duration>', 'how long a planned brake lasts; with --extend, how much time to add (default 1h, or a year for a weekly brake)'),
     run: async (terminal, words, options) => (await import('./brake.ts')).proposeBrake(terminal, words, options),
   },
   {

@@ -10,6 +10,8 @@ import {
 import { withoutOrg, namingOf, personText, type Naming } from '../../../src/client/sentences/naming.ts';
 import { timeOf } from '../../../src/client/time-text.ts';
 import { shellWord } from '../../../src/errors/shell-word.ts';
+import { checkedRule } from '../../../src/files/weekly-rule.ts';
+import { nextPeriod } from '../../../src/modules/emergency/brake-periods.ts';
 import { KEY } from '../../../src/execution/state-keys.ts';
 import { holderName, openIn, teamField } from '../../../src/modules/emergency/holders.ts';
 import { closeCommand, UNRATIFIED_MAX } from '../../../src/modules/emergency/incident.ts';
@@ -19,7 +21,7 @@ import {
   PLANNED_BRAKES_KEY,
   TICKETS_KEY,
 } from '../../../src/modules/emergency/state-keys.ts';
-import type { Scope } from '../../../src/modules/emergency/types.ts';
+import type { Period, PlannedBrake, Scope } from '../../../src/modules/emergency/types.ts';
 import { documentOf } from '../../../src/review/chain/state-documents.ts';
 import { scopeText } from '../../../src/review/cluster/scope.ts';
 import { offer, proposersIn } from '../core/chain/who-may.ts';
@@ -28,7 +30,7 @@ import { accessText } from '../../../src/client/config-title.ts';
 import { ACCESSES_KEY, accessKey } from '../../../src/modules/access/state-keys.ts';
 import type { AccessGrant } from '../../../src/modules/access/types.ts';
 import { offered, toPropose } from '../../../src/client/problems/problem.ts';
-import { moment, say, type Sentence } from '../../../src/text/sentence.ts';
+import { joined, moment, say, type Sentence } from '../../../src/text/sentence.ts';
 
 /** What organisations do without votes now, and what of it the committee has not decided. Times are RFC 3339. */
 export interface EmergenciesJson {
@@ -52,9 +54,18 @@ export interface EmergenciesJson {
     readonly scope: string;
     readonly match: readonly Scope[];
     readonly reason: string;
+    /** Of a weekly brake, these are the times of the running or next period. */
     readonly from: string;
     readonly until: string;
     readonly running: boolean;
+    readonly weekly?: {
+      /** With its time zone. Null if it does not give the periods that the chain enforces. */
+      readonly rule: string | null;
+      /** The end of the last period. */
+      readonly until: string;
+      /** Those that are not over yet. */
+      readonly skipped: readonly { readonly from: string; readonly until: string }[];
+    };
   }[];
   readonly breakGlass: readonly {
     /** The record that opened it. */
@@ -141,12 +152,7 @@ export async function emergencies(reader: ChainReader, values: State, nowMs: num
           until: timeOf(untilMs),
         };
       }),
-    plannedBrakes: (documentOf(state.values, PLANNED_BRAKES_KEY) ?? [])
-      .filter(({ untilMs }) => nowMs < untilMs)
-      .map(({ id, team, clusters, match, reason, sinceMs, untilMs }) => {
-        const times = { from: timeOf(sinceMs), until: timeOf(untilMs), running: sinceMs <= nowMs };
-        return { id, ...teamField(team), clusters, scope: scopeText(match), match, reason, ...times };
-      }),
+    plannedBrakes: (documentOf(state.values, PLANNED_BRAKES_KEY) ?? []).flatMap((brake) => plannedJson(brake, nowMs)),
     breakGlass: glasses.flatMap(({ org, ...all }) =>
       openIn(all)
         .filter(({ untilMs }) => nowMs < untilMs)
@@ -204,6 +210,22 @@ export async function emergencies(reader: ChainReader, values: State, nowMs: num
   };
 }
 
+const periodJson = ([sinceMs, untilMs]: Period) => ({ from: timeOf(sinceMs), until: timeOf(untilMs) });
+
+/** Empty once its last period is over. */
+function plannedJson(brake: PlannedBrake, nowMs: number): EmergenciesJson['plannedBrakes'] {
+  const { id, team, clusters, match, reason, untilMs, weekly, skipped = [] } = brake;
+  const period = nextPeriod(brake, nowMs);
+  if (period === undefined) return [];
+  const recurring = weekly && {
+    rule: checkedRule(weekly) ?? null,
+    until: timeOf(untilMs),
+    skipped: skipped.filter(([sinceMs, endMs]) => nowMs < endMs && sinceMs < untilMs).map(periodJson),
+  };
+  const times = { ...periodJson(period), running: period[0] <= nowMs, ...(recurring && { weekly: recurring }) };
+  return [{ id, ...teamField(team), clusters, scope: scopeText(match), match, reason, ...times }];
+}
+
 const MAY_REPAIR = say`To let a member on call make repairs while the node is down: ${toPropose('cluster --may-repair MEMBER')}`;
 
 export const noTickets = (hasReplicas: boolean): Sentence =>
@@ -215,11 +237,15 @@ export function plannedBrakeLines(
   found: Pick<EmergenciesJson, 'plannedBrakes'> & { readonly clusters: readonly unknown[] },
 ): readonly Sentence[] {
   const n = namingOf(0, found.clusters.length);
-  return found.plannedBrakes.map((brake) => {
-    const { id, reason, from, until } = brake;
-    return brake.running
+  return found.plannedBrakes.flatMap((brake) => {
+    const { id, reason, from, until, weekly } = brake;
+    const next = brake.running
       ? say`${plannedBrakeSentence(brake, n)} (to propose an exception, use --pass-brake ${id})`
       : say`the planned brake/${id} will stop new ${brakedText(brake, n)} from ${moment(from)} until ${moment(until)}: ${reason}`;
+    if (weekly === undefined) return next;
+    const rule = weekly.rule === null ? say`at times that do NOT follow its stated rule` : say`every ${weekly.rule}`;
+    const skips = weekly.skipped.map((one) => say`; it is skipped from ${moment(one.from)} until ${moment(one.until)}`);
+    return [next, say`brake/${id} recurs ${rule}, until ${moment(weekly.until)}${joined(skips)}`];
   });
 }
 

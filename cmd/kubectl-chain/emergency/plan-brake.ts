@@ -1,92 +1,111 @@
+/** The votes on a planned brake: to plan it, follow it with another one, end it, or skip one of its periods. */
 import { ChainError } from '../../../src/errors/chain-error.ts';
-import { parseDuration } from '../../../src/files/duration.ts';
-import { timesProblem } from '../../../src/modules/emergency/planned-brake.ts';
+import { usageError } from '../../../src/errors/usage-error.ts';
+import { zoneName } from '../../../src/files/weekly-rule.ts';
+import { periodsOf } from '../../../src/modules/emergency/brake-periods.ts';
 import { PLANNED_BRAKES_KEY } from '../../../src/modules/emergency/state-keys.ts';
 import { asPlannedBy } from '../../../src/modules/emergency/team-brakes.ts';
-import type { Scope } from '../../../src/modules/emergency/types.ts';
-import type { ConfigChange, ConfigChanges } from '../../../src/types/config-change.ts';
-import { signerOf, type Identity } from '../core/chain/identity.ts';
-import { clusterNameOf, durationOption, type Session } from '../core/chain/session.ts';
+import type { PlannedBrake, Scope } from '../../../src/modules/emergency/types.ts';
+import { requireRules } from '../../../src/review/chain/app-version.ts';
 import { evaluateOnState, readDocument } from '../../../src/review/chain/state-documents.ts';
+import { brakeTime } from '../../../src/review/context/planned-brakes.ts';
+import { inline } from '../../../src/text/terminal.ts';
+import type { ConfigChange, ConfigChanges } from '../../../src/types/config-change.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
+import { signerOf, type Identity } from '../core/chain/identity.ts';
+import { clusterNameOf, type Session } from '../core/chain/session.ts';
 import { proposeConfig } from '../core/config/propose-config.ts';
 import type { SigningOptions } from '../core/output/options.ts';
-import { brakeTime } from '../../../src/review/context/planned-brakes.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 import { timeOption } from '../core/terminal/time-option.ts';
-import { usageError } from '../../../src/errors/usage-error.ts';
+import { checkStopsSomething } from './brake-problems.ts';
+import { askedTimes, momentOf, type TimeFlags } from './brake-times.ts';
 
-export interface PlanOptions extends SigningOptions {
+export interface PlanOptions extends SigningOptions, TimeFlags {
   readonly allClusters?: boolean;
-  readonly from?: string;
-  readonly until?: string;
-  readonly for?: string;
 }
 
-/** A duration counts from `baseMs`. A date alone means that whole day, so `--until` takes its end. Throws CLI_USAGE. */
-function momentOf(flag: '--from' | '--until', given: string, baseMs: number): number {
-  const text = given.trim();
-  const laterMs = flag === '--from' && text === 'now' ? 0 : parseDuration(text);
-  if (laterMs !== undefined) return baseMs + laterMs;
-  const { firstMs, endMs } = timeOption(flag, given);
-  return flag === '--from' ? firstMs : endMs;
-}
-
-/** Throws CLI_USAGE. */
-function checkTimes(fromMs: number, untilMs: number, nowMs: number): void {
-  const problem = timesProblem(fromMs, untilMs, nowMs);
-  if (problem === undefined) return;
-  const [from, until] = [fromMs, untilMs].map((ms) => (Number.isNaN(new Date(ms).getTime()) ? '?' : brakeTime(ms)));
-  throw usageError(`cannot plan a brake from ${from} until ${until}: ${problem}`);
-}
-
-/** Proposes a brake between two times. Without a start, it begins with the deciding vote. */
+/** Without a start, the brake begins with the deciding vote. */
 export function planBrake(
   terminal: Terminal,
   match: readonly Scope[],
   reason: () => string,
   options: PlanOptions,
 ): Promise<void> {
-  const { from = 'now', until } = options;
-  if ((until === undefined) === (options.for === undefined))
-    throw usageError('say when the brake ends, with either --until TIME or --for DURATION');
   const nowMs = terminal.nowMs();
-  const fromMs = momentOf('--from', from, nowMs - (nowMs % 60_000));
-  const untilMs =
-    until === undefined ? fromMs + durationOption('--for', options.for, 0) : momentOf('--until', until, fromMs);
-  checkTimes(fromMs, untilMs, nowMs);
-  const plan = { type: 'brake-plan', match, reason: reason(), fromMs, untilMs } as const;
+  const times = askedTimes(options, nowMs - (nowMs % 60_000), nowMs);
+  const plan = { type: 'brake-plan', match, reason: reason(), ...times } as const;
   return proposeConfig(terminal, options, async (session, identity) => {
     const clusters = options.allClusters === true ? ['*'] : [await clusterNameOf(session)];
-    return [await withTeam(session, identity, { ...plan, clusters })];
+    return [await checkedPlan(session, identity, { ...plan, clusters })];
   });
 }
 
-const withTeam = ({ reader }: Session, identity: Identity, plan: ConfigChanges['brake-plan']): Promise<ConfigChange> =>
-  evaluateOnState(reader, (docs) => asPlannedBy(docs, signerOf(identity), plan));
-
-/** Ends a planned brake, now or at `until`. With `moreMs`, plans another one that follows it. Throws GOVERNANCE_BRAKE_UNKNOWN, CLI_USAGE. */
-export async function movePlannedBrake(
-  session: Session,
+/** Adds the team whose brake it is. Throws LEDGER_RULES, CLI_IDLE_BRAKE. */
+async function checkedPlan(
+  { reader }: Session,
   identity: Identity,
-  id: number,
-  { until, moreMs }: { readonly until: string | undefined; readonly moreMs: number | undefined },
+  plan: ConfigChanges['brake-plan'],
 ): Promise<ConfigChange> {
-  const { reader, terminal } = session;
+  if (plan.weekly !== undefined) await requireRules(reader, SINCE_VERSION.weeklyBrakes);
+  return evaluateOnState(reader, (docs) => {
+    checkStopsSomething(docs, plan, 'planned');
+    return asPlannedBy(docs, signerOf(identity), plan);
+  });
+}
+
+/** Throws GOVERNANCE_BRAKE_UNKNOWN. */
+export async function readPlannedBrake({ reader }: Session, id: number): Promise<PlannedBrake> {
   const brake = (await readDocument(reader, PLANNED_BRAKES_KEY))?.find((one) => one.id === id);
   if (brake === undefined) throw new ChainError('GOVERNANCE_BRAKE_UNKNOWN', { brake: id });
-  const { clusters, match, reason, sinceMs, untilMs: endMs } = brake;
-  const nowMs = terminal.nowMs();
-  if (moreMs !== undefined) {
-    const untilMs = until === undefined ? endMs + moreMs : momentOf('--until', until, endMs);
-    checkTimes(endMs, untilMs, nowMs);
-    return withTeam(session, identity, { type: 'brake-plan', clusters, match, reason, fromMs: endMs, untilMs });
-  }
+  return brake;
+}
+
+/** Plans another brake from the end of this one: by default for an hour, or with the same weekly rule for a year. Throws CLI_USAGE. */
+export function followBrake(
+  session: Session,
+  identity: Identity,
+  { clusters, match, reason, untilMs, weekly }: PlannedBrake,
+  { until, for: length = until === undefined && weekly === undefined ? '1h' : undefined }: TimeFlags,
+): Promise<ConfigChange> {
+  const flags = { until, for: length, weekly: weekly?.rule, timeZone: weekly?.timeZone };
+  const times = askedTimes(flags, untilMs, session.terminal.nowMs());
+  return checkedPlan(session, identity, { type: 'brake-plan', clusters, match, reason, ...times });
+}
+
+/** A day is meant in the zone of the rule. */
+const zoneOf = ({ weekly }: PlannedBrake): string | undefined => weekly && zoneName(weekly.timeZone);
+
+/** Ends the whole brake, now or at `until`. Throws CLI_USAGE. */
+export function endBrake(brake: PlannedBrake, until: string | undefined, nowMs: number): ConfigChange {
+  const { id, sinceMs, untilMs: endMs } = brake;
   if (until === undefined) return { type: 'brake-end', brake: id, untilMs: 0 };
   const beginMs = Math.max(nowMs, sinceMs);
-  const untilMs = momentOf('--until', until, beginMs);
+  const untilMs = momentOf('--until', until, beginMs, zoneOf(brake));
   if (untilMs <= beginMs || untilMs >= endMs)
     throw usageError(
       `--until must be between ${brakeTime(beginMs)} and ${brakeTime(endMs)}. Leave it out to end brake/${id} now, or use --extend for a later end`,
     );
   return { type: 'brake-end', brake: id, untilMs };
+}
+
+/** Skips the running or next period, or else the one that begins or holds at the time `on`. Throws CLI_USAGE. */
+export function skipPeriods(brake: PlannedBrake, on: string | undefined, nowMs: number): readonly ConfigChange[] {
+  const { id, weekly } = brake;
+  if (weekly === undefined)
+    throw usageError(`brake/${id} does not recur, so it has no period to skip; to end it, use --release ${id}`);
+  const left = periodsOf(brake).filter(([, untilMs]) => nowMs < untilMs);
+  let chosen = left.slice(0, 1);
+  if (on !== undefined) {
+    const { firstMs, lastMs } = timeOption('--on', on, zoneOf(brake));
+    const holding = left.filter(([sinceMs, untilMs]) => sinceMs <= lastMs && firstMs < untilMs);
+    // A day has the end of one night and the beginning of the next. People mean the one that begins.
+    const beginning = periodsOf({ ...brake, skipped: [] }).filter(([ms]) => firstMs <= ms && ms <= lastMs);
+    chosen = beginning.length === 0 ? holding : holding.filter(([sinceMs]) => firstMs <= sinceMs);
+  }
+  if (chosen.length === 0)
+    throw usageError(
+      `brake/${id} has no period to skip${on === undefined ? '' : ` on ${inline(on)}`}; to see its rule, its end and the periods that are already skipped, run kubectl chain status`,
+    );
+  return chosen.map(([untilMs, resumesMs]) => ({ type: 'brake-end', brake: id, untilMs, resumesMs }));
 }

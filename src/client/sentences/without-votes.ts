@@ -1,5 +1,7 @@
 /** The sentences of `status` and of notifications about what is done without votes. Each leaves the next command to its caller. Times are RFC 3339. */
-import type { Scope } from '../../modules/emergency/types.ts';
+import { counted } from '../../codec/english.ts';
+import { checkedRule } from '../../files/weekly-rule.ts';
+import type { Scope, Weekly } from '../../modules/emergency/types.ts';
 import type { AccessGrant } from '../../modules/access/types.ts';
 import { moment, named, say, words, type Sentence } from '../../text/sentence.ts';
 import { clustersText, personText, quoted, type Naming } from './naming.ts';
@@ -58,6 +60,14 @@ export const brakeSentence = (brake: ActOfTeam & Braking, n: Naming): Sentence =
 /** For one that is running. */
 export const plannedBrakeSentence = (brake: Braking & { readonly id: number }, n: Naming): Sentence =>
   say`the planned brake/${brake.id} stops new ${brakedText(brake, n)} NOW, until ${moment(brake.until)}: ${quoted(brake.reason)}`;
+
+/** `every Fri 16:00 to Mon 08:00 in Europe/Berlin`. A rule that does not give the signed periods is never shown. */
+export function weeklyText(weekly: Weekly): string {
+  const rule = checkedRule(weekly);
+  return rule === undefined
+    ? `in ${counted(weekly.periods.length, 'period')} that do NOT follow the stated rule`
+    : `every ${rule}`;
+}
 
 /** `bob opened break-glass in shop for INC-7: 20 changes without votes, until 03:28 UTC` */
 export function breakGlassSentence(open: Opening, n: Naming): Sentence {

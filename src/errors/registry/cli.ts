@@ -319,6 +319,12 @@ export const cliErrors = {
         : `to approve this invitation, you need the code that ${p.member} sees, so nothing was signed`,
     'Ask the newcomer for the code on their screen, and type it or give it with --code. If it does not match, somebody else has used the link: reject the proposal.',
   ),
+  CLI_IDLE_BRAKE: entry<{ reasons: readonly string[]; governed: string }>(
+    400,
+    (p) =>
+      `this brake, or a part of it, would stop nothing: ${p.reasons.join('; ')}. This chain governs ${p.governed}`,
+    'A brake stops only changes that need votes. Correct the name, or leave that part out, and run the command again. To see what needs votes, run: kubectl chain policies.',
+  ),
   CLI_NOTHING: entry<{ what: string }>(400, (p) => `nothing to do: ${p.what}`, 'No action needed.'),
   CLI_OWN_NODE: entry<{ org: string }>(
     503,

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { BrakePayload, BreakGlassPayload, BreakGlassRefundPayload, Scope, TicketUse } from './types.ts';
 import {
+  BRAKE_PERIODS_MAX,
   BREAK_GLASS_USES_MAX,
   EMERGENCY_MS_MAX,
   EMERGENCY_REASON_MAX,
@@ -111,8 +112,15 @@ export const configChanges = {
     reason: oneLine(EMERGENCY_REASON_MAX),
     fromMs: ms,
     untilMs: ms,
+    weekly: z
+      .strictObject({
+        periods: z.array(z.tuple([ms, ms])).min(1).max(BRAKE_PERIODS_MAX),
+        rule: oneLine(NAME_MAX),
+        timeZone: oneLine(NAME_MAX),
+      })
+      .exactOptional(),
   }),
-  'brake-end': z.strictObject({ type: z.literal('brake-end'), brake: positive, untilMs: ms }),
+  'brake-end': z.strictObject({ type: z.literal('brake-end'), brake: positive, untilMs: ms, resumesMs: ms.exactOptional() }),
   'breakglass-ratify': z.strictObject({
     type: z.literal('breakglass-ratify'),
     org: orgId,

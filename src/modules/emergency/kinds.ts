@@ -11,7 +11,7 @@ import { executeRefund } from './refund.ts';
 import { issueTickets } from './tickets.ts';
 import type { ConfigKinds } from '../../execution/execution.ts';
 import type { OrgId } from '../../types/brand.ts';
-import { dropEndedBrakes, endPlannedBrake, planBrake, plannedBrake } from './planned-brake.ts';
+import { advanceBrakes, endPlannedBrake, planBrake, plannedBrake } from './planned-brake.ts';
 import { brakeDeciders, endDeciders } from './team-brakes.ts';
 
 export const transactions = {
@@ -61,7 +61,10 @@ export const configChanges = {
     apply: moveBrake,
   },
   'brake-plan': {
-    since: ({ team }) => (team === undefined ? SINCE_VERSION.plannedBrakes : SINCE_VERSION.teams),
+    since: ({ team, weekly }) => {
+      if (weekly !== undefined) return SINCE_VERSION.weeklyBrakes;
+      return team === undefined ? SINCE_VERSION.plannedBrakes : SINCE_VERSION.teams;
+    },
     comesIntoForce: 'at-once',
     voters: 'all',
     requiredOrgs: 'none',
@@ -71,7 +74,7 @@ export const configChanges = {
     apply: planBrake,
   },
   'brake-end': {
-    since: SINCE_VERSION.plannedBrakes,
+    since: ({ resumesMs }) => (resumesMs === undefined ? SINCE_VERSION.plannedBrakes : SINCE_VERSION.weeklyBrakes),
     comesIntoForce: 'at-once',
     voters: 'all',
     requiredOrgs: 'none',
@@ -105,6 +108,6 @@ export const configChanges = {
 export const dueTransitions = {
   // The time of the block ends it.
   brake: () => {},
-  'planned-brake': dropEndedBrakes,
+  'planned-brake': advanceBrakes,
   breakglass: (x, org, team?: string) => closeBreakGlass(x, holderOf(org as OrgId, teamField(team))),
 } satisfies DueRules;

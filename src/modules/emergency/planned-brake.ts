@@ -9,13 +9,11 @@ import type { ChangeAttributes } from '../../types/change.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
 import type { Terms } from '../../types/grant.ts';
 import { PLANNED_BRAKES_MAX } from '../../schema/limits.ts';
+import { nextPeriod, periodsOf, runningPeriod, timesProblem } from './brake-periods.ts';
 import { PLANNED_BRAKES_KEY } from './state-keys.ts';
 import { checkOwnReach, holdsFor } from './team-brakes.ts';
 import type { PlannedBrake, PlannedStop } from './types.ts';
 
-const DAY_MS = 86_400_000;
-const LENGTH_DAYS_MAX = 90;
-const AHEAD_DAYS_MAX = 366;
 /** Each team has room of its own, so that none can use up that of the committee or of another team. */
 const TEAM_BRAKES_MAX = 5;
 
@@ -25,19 +23,10 @@ export const plannedBrakesOf = (docs: ReadDocuments): readonly PlannedBrake[] =>
 export const plannedBrake = (docs: ReadDocuments, id: number): PlannedBrake | undefined =>
   plannedBrakesOf(docs).find((brake) => brake.id === id);
 
-/** Why a brake cannot be planned for these times. Undefined if it can. */
-export function timesProblem(fromMs: number, untilMs: number, nowMs: number): string | undefined {
-  if (untilMs <= nowMs) return 'its end is in the past';
-  if (untilMs <= fromMs) return 'it must end after it begins';
-  if (untilMs - fromMs > LENGTH_DAYS_MAX * DAY_MS) return `it may last at most ${LENGTH_DAYS_MAX} days`;
-  if (fromMs > nowMs + AHEAD_DAYS_MAX * DAY_MS) return `it must begin within ${AHEAD_DAYS_MAX} days`;
-  return undefined;
-}
-
 /** Throws GOVERNANCE_CONFIG_INVALID, GOVERNANCE_BRAKE_REACH. */
 export function planBrake(x: Execution, change: ConfigChanges['brake-plan'], id: number): void {
-  const { type, clusters, match, team, reason, fromMs, untilMs } = change;
-  const problem = timesProblem(fromMs, untilMs, x.timeMs);
+  const { type, clusters, match, team, reason, fromMs, untilMs, weekly } = change;
+  const problem = timesProblem(change, x.timeMs);
   if (problem !== undefined) throw invalidConfig(type, problem);
   checkOwnReach(x.docs, change);
   const max = team === undefined ? PLANNED_BRAKES_MAX : TEAM_BRAKES_MAX;
@@ -45,34 +34,54 @@ export function planBrake(x: Execution, change: ConfigChanges['brake-plan'], id:
     throw invalidConfig(type, `${max} brakes are already planned; cancel one, or wait until one ends`);
   const own = team === undefined ? {} : { team };
   // A vote that passes after the start has not stopped anything in the meantime.
-  replace(x, id, { id, clusters, match, ...own, reason, sinceMs: Math.max(fromMs, x.timeMs), untilMs });
+  const times = { sinceMs: Math.max(fromMs, x.timeMs), untilMs, ...(weekly && { weekly }) };
+  replace(x, id, { id, clusters, match, ...own, reason, ...times });
 }
 
-/** A vote cancels a planned brake, ends it, or shortens it. Throws GOVERNANCE_CONFIG_CONFLICT, GOVERNANCE_CONFIG_INVALID. */
-export function endPlannedBrake(x: Execution, { type, brake: id, untilMs }: ConfigChanges['brake-end']): void {
+/** A vote cancels a planned brake, ends it, shortens it, or skips a period. Throws GOVERNANCE_CONFIG_CONFLICT, GOVERNANCE_CONFIG_INVALID. */
+export function endPlannedBrake(x: Execution, change: ConfigChanges['brake-end']): void {
+  const { type, brake: id, untilMs, resumesMs } = change;
   const brake = plannedBrake(x.docs, id);
   if (brake === undefined) throw new ChainError('GOVERNANCE_CONFIG_CONFLICT', { type, name: `brake/${id}` });
+  if (resumesMs !== undefined) {
+    if (!canSkip(brake, untilMs, resumesMs, x.timeMs))
+      throw invalidConfig(type, `brake/${id} has no such period, or it is over or already skipped`);
+    const skipped = [...(brake.skipped ?? []), [Math.max(untilMs, x.timeMs), resumesMs] as const];
+    return replace(x, id, { ...brake, skipped: skipped.toSorted(([one], [other]) => one - other) });
+  }
   if (untilMs >= brake.untilMs) throw invalidConfig(type, 'the new end must be before the current one');
-  replace(x, id, untilMs > Math.max(x.timeMs, brake.sinceMs) ? { ...brake, untilMs } : undefined);
+  replace(x, id, { ...brake, untilMs });
 }
 
-/** A planned brake begins or ends. The time of a block decides that, so this only tidies up. */
-export function dropEndedBrakes(x: Execution): void {
-  for (const { id, untilMs } of plannedBrakesOf(x.docs)) if (untilMs <= x.timeMs) replace(x, id, undefined);
+/** Only one whole period can be skipped, so that the times which voters read are the times that they free. */
+export const canSkip = (brake: PlannedBrake, sinceMs: number, untilMs: number, nowMs: number): boolean =>
+  brake.weekly !== undefined &&
+  nowMs < untilMs &&
+  periodsOf(brake).some(([beginMs, endMs]) => beginMs === sinceMs && endMs === untilMs);
+
+/** A period of this brake begins or ends. The time of a block decides that, so this only tidies up and schedules the next one. */
+export function advanceBrakes(x: Execution, dueBrake: string): void {
+  for (const brake of plannedBrakesOf(x.docs)) {
+    const recurs = brake.weekly !== undefined && String(brake.id) === dueBrake;
+    if (recurs || brake.untilMs <= x.timeMs) replace(x, brake.id, brake);
+  }
 }
 
-function replace(x: Execution, id: number, brake: PlannedBrake | undefined): void {
-  const brakes = [...plannedBrakesOf(x.docs).filter((one) => one.id !== id), ...(brake ? [brake] : [])];
+/** A brake leaves the state when it has no period left. */
+function replace(x: Execution, id: number, brake: PlannedBrake): void {
+  const period = nextPeriod(brake, x.timeMs);
+  const brakes = [...plannedBrakesOf(x.docs).filter((one) => one.id !== id), ...(period ? [brake] : [])];
   x.docs.put(
     PLANNED_BRAKES_KEY,
     brakes.toSorted((one, other) => one.sinceMs - other.sinceMs || one.id - other.id),
   );
   const [start, end] = [`planned-brake/${id}/start`, `planned-brake/${id}/end`];
   removeDue(x, new Set([start, end]));
-  if (brake === undefined) return;
+  if (period === undefined) return;
+  const [sinceMs, untilMs] = period;
   // An idle chain makes a block at both moments, for those who read the time of the last one.
-  if (brake.sinceMs > x.timeMs) addDue(x, { dueMs: brake.sinceMs, id: start });
-  addDue(x, { dueMs: brake.untilMs, id: end });
+  if (sinceMs > x.timeMs) addDue(x, { dueMs: sinceMs, id: start });
+  addDue(x, { dueMs: untilMs, id: end });
 }
 
 /**
@@ -92,7 +101,10 @@ export function plannedStopOf(
   timeMs: number,
   { passesBrakes = [] }: Terms = {},
 ): PlannedStop | undefined {
-  const running = plannedBrakesAbout(docs, request).filter((one) => one.sinceMs <= timeMs && timeMs < one.untilMs);
+  const running = plannedBrakesAbout(docs, request).flatMap((brake) => {
+    const period = runningPeriod(brake, timeMs);
+    return period === undefined ? [] : { ...brake, sinceMs: period[0], untilMs: period[1] };
+  });
   const last = running
     .filter(({ id }) => !passesBrakes.includes(id))
     .toSorted((one, other) => one.untilMs - other.untilMs)

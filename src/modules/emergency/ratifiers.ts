@@ -15,6 +15,7 @@ import { SINCE_VERSION } from '../../types/rules.ts';
 import { companyRequirement, teamRequirements } from '../committee/deciders.ts';
 import { actingTeams } from '../committee/teams.ts';
 import type { Requirement } from '../proposals/types.ts';
+import { runningPeriod } from './brake-periods.ts';
 import { brakesOf } from './brake.ts';
 import { teamField } from './holders.ts';
 import { plannedBrakesOf } from './planned-brake.ts';
@@ -50,8 +51,7 @@ function passesCompanyBrake({ docs, timeMs }: Execution, change: ChangeAttribute
   return [...brakesOf(docs), ...plannedBrakesOf(docs)].some(
     (brake) =>
       brake.team === undefined &&
-      brake.sinceMs <= timeMs &&
-      timeMs < brake.untilMs &&
+      runningPeriod(brake, timeMs) !== undefined &&
       isAbout({ clusters: brake.clusters, match: brake.match, exclude: [] }, change),
   );
 }

@@ -72,13 +72,28 @@ export interface Brake {
   readonly extended?: true;
 }
 
+export type Period = readonly [sinceMs: number, untilMs: number];
+
+/** When a recurring brake holds. From app version 12 on. */
+export interface Weekly {
+  /** In order, with time between them. The chain enforces only these. */
+  readonly periods: readonly Period[];
+  /** The proposer states the rule and its zone, and the chain checks neither. Show them only through `checkedRule`. */
+  readonly rule: string;
+  readonly timeZone: string;
+}
+
 /** A brake that a vote has planned. Stored in the list `planned-brakes` until it ends. From app version 11 on. */
 export interface PlannedBrake extends Pick<Brake, 'clusters' | 'match' | 'team' | 'reason' | 'sinceMs' | 'untilMs'> {
   /** The proposal that planned it. */
   readonly id: number;
+  /** As it was voted. `periodsOf` says when the brake really holds. */
+  readonly weekly?: Weekly;
+  /** The periods that votes have skipped. One that was running is listed from the time of that vote. */
+  readonly skipped?: readonly Period[];
 }
 
-/** The planned brake that stops a request. */
+/** The planned brake that stops a request. Its times are those of the running period. */
 export interface PlannedStop extends PlannedBrake {
   /** All that are running and are about the request: a proposal must pass each of them. */
   readonly toPass: readonly number[];
@@ -232,9 +247,16 @@ declare module '../../types/config-change.ts' {
     'brake-plan': Pick<Brake, 'clusters' | 'match' | 'team' | 'reason' | 'untilMs'> & {
       readonly type: 'brake-plan';
       readonly fromMs: number;
+      readonly weekly?: Weekly;
     };
     /** Gives a planned brake an earlier end; 0 ends or cancels it now. */
-    'brake-end': { readonly type: 'brake-end'; readonly brake: number; readonly untilMs: number };
+    'brake-end': {
+      readonly type: 'brake-end';
+      readonly brake: number;
+      readonly untilMs: number;
+      /** The brake goes on after this time, so the vote skips only the period from `untilMs` to then. From app version 12 on. */
+      readonly resumesMs?: number;
+    };
     /** Accepts changes that were made without votes, and no others: `uses` are their records. From app version 4 on. */
     'breakglass-ratify': {
       readonly type: 'breakglass-ratify';

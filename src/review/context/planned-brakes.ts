@@ -1,9 +1,11 @@
 /** Planned brakes in words, and what the review of a change says about them. */
 import { timeOf } from '../../client/time-text.ts';
+import { counted } from '../../codec/english.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import { plannedBrakesAbout, plannedBrakesOf } from '../../modules/emergency/planned-brake.ts';
-import type { PlannedBrake } from '../../modules/emergency/types.ts';
+import { nextPeriod, periodsBetween } from '../../modules/emergency/brake-periods.ts';
+import type { Period, PlannedBrake } from '../../modules/emergency/types.ts';
 import { changesOf } from '../../modules/proposals/details.ts';
 import { command, joined, moment, plainText, say, words, type Text } from '../../text/sentence.ts';
 import { zonedTime } from '../../text/zoned-time.ts';
@@ -21,7 +23,7 @@ export function brakeNumber(text: string): number | undefined {
 export const brakeTime = (ms: number, timeZone?: string): string =>
   zonedTime(ms, timeZone).replace(/(?<= \d\d:\d\d):00/, '');
 
-const periodOf = ({ sinceMs, untilMs }: PlannedBrake, nowMs: number): Text =>
+const periodText = ([sinceMs, untilMs]: Period, nowMs: number): Text =>
   say`${sinceMs > nowMs ? say`from ${moment(timeOf(sinceMs))} ` : ''}until ${moment(timeOf(untilMs))}`;
 
 /** The earliest and the latest moment at which the changes may be applied. */
@@ -42,22 +44,28 @@ export function brakeRemarks(docs: ReadDocuments, nowMs: number, proposal: Grant
   const [fromMs, untilMs] = windowOf(proposal, nowMs);
   const passed = brakes.filter((one) => grants?.passesBrakes?.includes(one.id));
   const inTheWay = brakes.filter(
-    (one) => about.has(one.id) && !passed.includes(one) && one.sinceMs <= untilMs && fromMs < one.untilMs,
+    (one) => about.has(one.id) && !passed.includes(one) && periodsBetween(one, fromMs, untilMs).length > 0,
   );
   const flags = [...passed, ...inTheWay].map((one) => `--pass-brake ${one.id}`).join(' ');
   const way =
     id === undefined
       ? say`add ${command(flags)}`
       : say`its author must run: ${command(`kubectl chain propose again ${id} ${flags}`)}`;
+  const periodOf = (brake: PlannedBrake): Period => nextPeriod(brake, fromMs) ?? [brake.sinceMs, brake.untilMs];
   const remark = (kind: string, first: Text, brake: PlannedBrake, ...more: readonly Text[]): Remark => {
-    const about = say`The brake applies ${periodOf(brake, nowMs)}. Its reason: ${quotedReason(brake.reason)}`;
+    const about = say`The brake applies ${periodText(periodOf(brake), nowMs)}. Its reason: ${quotedReason(brake.reason)}`;
     return { kind, level: 'warning', text: joined([first, about, ...more], '. ') };
   };
+  // The terms name the brake, not one of its periods, so voters must learn how far that reaches.
+  const passedPeriods = (brake: PlannedBrake): Text =>
+    brake.weekly === undefined
+      ? ''
+      : say`It recurs, and this change passes it in every period for as long as the approval lasts. The change can be applied until ${moment(timeOf(untilMs))} at the latest, which covers ${words(counted(periodsBetween(brake, fromMs, untilMs).length, 'period'))}`;
   return [
-    ...passed.map((one) => remark('brake-passed', say`this change PASSES the planned brake/${one.id}`, one)),
+    ...passed.map((one) => remark('brake-passed', say`this change PASSES the planned brake/${one.id}`, one, passedPeriods(one))),
     ...inTheWay.map((one) => {
       const [kind, limit] =
-        one.sinceMs <= fromMs
+        periodOf(one)[0] <= fromMs
           ? ['brake-in-the-way', 'even if it is approved']
           : ['brake-ahead', 'unless it is applied before the brake begins'];
       const first = say`the planned brake/${one.id} stops this change, ${words(limit)}`;

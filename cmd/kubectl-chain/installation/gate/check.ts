@@ -17,7 +17,8 @@ import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts
 import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import { everyStatus } from '../../core/chain/replica-statuses.ts';
 import { clusterOf, withReadSession, type Session } from '../../core/chain/session.ts';
-import { documentOf, organisations, registeredClusters } from '../../../../src/review/chain/state-documents.ts';
+import { plannedBrakeProblems } from '../../emergency/brake-problems.ts';
+import { documentOf, evaluateOnState, organisations, registeredClusters } from '../../../../src/review/chain/state-documents.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { listerOf } from '../../../../src/review/cluster/list-of.ts';
 import { coveredNamespaces } from '../../../../src/review/coverage/holes.ts';
@@ -200,6 +201,7 @@ async function layersOf(session: Session, options: ListOptions): Promise<readonl
     ...(await hookLayers(list, record, { guard, operators, scopes }, validators)),
     ...zoneLayers(record, scopes),
     ...(await policyLayers(session, kube, record, policies)),
+    ...(await brakeLayers(session)),
     ...directoryLayers(orgs, session.terminal.nowMs()),
     ...(await pageLayers(company, session.terminal.env)),
     ...observerLayers(record, guard, validators, reports),
@@ -225,6 +227,13 @@ async function ownAmong({ terminal }: Session, orgs: readonly Organisation[]): P
   if (orgs.length === 1) return orgs;
   const keys = await ownKeyIds(terminal);
   return orgs.filter(({ members }) => members.some(({ key }) => keys.has(keyIdOf(key))));
+}
+
+/** The layer is absent unless a planned brake needs somebody. */
+async function brakeLayers({ reader, terminal }: Session): Promise<readonly Layer[]> {
+  const problems = await evaluateOnState(reader, (docs) => plannedBrakeProblems(docs, terminal.nowMs()));
+  const layer = { layer: 'brakes', required: false, notCovered: 'changes that need no votes' };
+  return problems.length === 0 ? [] : [{ ...layer, ...withProblems(problems), summary: 'a planned brake needs attention' }];
 }
 
 function findingsLayer(open: readonly Finding[], naming: Naming): Layer {

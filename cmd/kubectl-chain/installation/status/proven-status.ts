@@ -23,7 +23,8 @@ import { STORE_ANCHOR_KEY, STORE_KEY } from '../../../../src/modules/store/state
 import { TASKS_KEY } from '../../../../src/modules/tasks/state-keys.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { documentOf } from '../../../../src/review/chain/state-documents.ts';
+import { documentOf, evaluateOnState } from '../../../../src/review/chain/state-documents.ts';
+import { plannedBrakeProblems } from '../../emergency/brake-problems.ts';
 import { brokenTicketLines, emergencies, ratificationLines } from '../../emergency/emergencies.ts';
 import { describeFinding, openFindings } from '../../../../src/review/ratification/findings.ts';
 import type { ClusterReport } from '../gate/observer-reports.ts';
@@ -110,6 +111,8 @@ export async function provenPart(
   const voting = await votingIn(reader, values, nowMs);
   const doubleSigners = describeEquivocations(documentOf(values, EQUIVOCATIONS_KEY) ?? {});
   const exceptions = await emergencies(reader, values, nowMs);
+  const ofBrakes =
+    exceptions.plannedBrakes.length === 0 ? [] : await evaluateOnState(reader, (docs) => plannedBrakeProblems(docs, nowMs));
   const rollbacks = await otherRollbacks(session, documentOf(values, OTHER_ROLLBACKS_KEY)?.listed ?? [], nowMs);
   const stepIns = (documentOf(values, STEP_INS_KEY) ?? []).map(stepInJson);
   const naming = namingOf(documentOf(values, KEY.orgs)?.length ?? 0, names.length);
@@ -150,6 +153,7 @@ export async function provenPart(
       ...currentGaps(gaps),
       ...taskWarnings(tasks).map((line) => warning('task', line)),
       ...votingProblems(voting),
+      ...ofBrakes,
     ],
   };
 }

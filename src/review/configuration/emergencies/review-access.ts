@@ -6,6 +6,7 @@ import { dateOf, when, yamlDiff, type PartialReview } from '../change-review.ts'
 import type { ReviewContext } from '../review-context.ts';
 import { exactDuration } from '../../../text/durations.ts';
 import { matchesAnyGlob } from '../../../governance/pattern.ts';
+import { periodsBetween } from '../../../modules/emergency/brake-periods.ts';
 import { PLANNED_BRAKES_KEY } from '../../../modules/emergency/state-keys.ts';
 import type { Scope } from '../../../modules/emergency/types.ts';
 
@@ -49,13 +50,13 @@ export async function reviewAccess(context: ReviewContext, grant: AccessGrant): 
 
 async function brakeWarnings(context: ReviewContext, grant: AccessGrant): Promise<readonly string[]> {
   if (!context.isPending || grant.verbs.every((verb) => verb === 'exec' || verb === 'port-forward')) return [];
-  const endMs = context.sources.nowMs() + grant.forMs;
+  const nowMs = context.sources.nowMs();
   const isThere = ({ namespaces = ['*'] }: Scope): boolean =>
     grant.namespaces.some((one) => matchesAnyGlob(namespaces, one));
   return ((await context.document(PLANNED_BRAKES_KEY)) ?? [])
     .filter(
-      ({ sinceMs, clusters, match }) =>
-        sinceMs < endMs && matchesAnyGlob(clusters, grant.cluster) && match.some(isThere),
+      (brake) =>
+        periodsBetween(brake, nowMs, nowMs + grant.forMs).length > 0 && matchesAnyGlob(brake.clusters, grant.cluster) && brake.match.some(isThere),
     )
     .map(({ id }) => `during the planned brake/${id}, this access allows only exec and port-forward`);
 }
