@@ -15,7 +15,7 @@ import { DONE, proposed, withPage } from '../modules/committee/passkeys/company.
 import { ORIGIN, phoneOf, type Page } from '../modules/committee/passkeys/page.ts';
 import { stepInForPay } from '../modules/committee/step-ins.ts';
 import { ballots, changeIn, FOUNDERS, PAY, SHOP, teamOfAlpha, twoTeams } from '../modules/committee/two-teams.ts';
-import { HOUR_MS, planOf } from '../modules/emergency/acts.ts';
+import { HOUR_MS, planOf, weeklyPlanOf } from '../modules/emergency/acts.ts';
 import { findingBy } from '../modules/findings/findings.ts';
 import { changeOf, CLUSTER, sha256, type TestChain } from '../state-machine/test-chain.ts';
 import { ReceiverServer } from './receiver.ts';
@@ -233,6 +233,19 @@ test('the start and the end of a planned brake are announced, but not those of a
   ]);
   chain.advance(HOUR_MS).block();
   expect(await texts()).toEqual([expect.stringMatching(/^the planned brake\/1 for "the sale" has ended/)]);
+});
+
+test('a weekly brake is announced once at its first start, and once after its last period', async () => {
+  await start({ events: ['brake'] });
+  const periods = [1, 3, 5].map((hours) => [hours * HOUR_MS, (hours + 1) * HOUR_MS] as const);
+  expect(decideBy(chain, ['ann', 'bob'], weeklyPlanOf(chain, periods, ['shop']))).toBe('EXECUTED');
+  const told: string[][] = [];
+  while (told.length < 6) {
+    chain.advance(HOUR_MS).block();
+    told.push(await texts());
+  }
+  const [first, last] = [expect.stringContaining('in 3 periods that do NOT follow'), expect.stringContaining('has ended')];
+  expect(told).toEqual([[first], [], [], [], [], [last]]);
 });
 
 describe('in a company with a committee and teams', () => {

@@ -177,6 +177,20 @@ export const signatureOf = (name: string): string => toBase64(signerOf(name).sig
 
 /** They have the optional fields that do not fit into the sample of their kind. Only their form is valid. */
 export const FURTHER_SAMPLES: readonly ConfigChange[] = [
+  {
+    type: 'brake-plan',
+    clusters: ['prod'],
+    match: [{ namespaces: ['prod-web'] }],
+    reason: 'Fridays',
+    fromMs: Date.parse('2025-10-10T16:00Z'),
+    untilMs: Date.parse('2025-10-10T20:00Z'),
+    weekly: {
+      periods: [[Date.parse('2025-10-10T16:00Z'), Date.parse('2025-10-10T20:00Z')]],
+      rule: 'Fri 16:00 to 20:00',
+      timeZone: 'UTC',
+    },
+  },
+  { type: 'brake-end', brake: 99, untilMs: START_MS, resumesMs: START_MS + 3_600_000 },
   page,
   {
     ...page,

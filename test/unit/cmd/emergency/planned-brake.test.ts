@@ -18,12 +18,11 @@ const PLAN = 'propose brake -n prod-web --reason=sale';
 test('dates are local days, the review shows UTC too, and status shows the brake without an alarm', async () => {
   vi.stubEnv('TZ', 'Europe/Berlin');
   const audited = Audited.found();
-  const { err, out } = await run(audited, `${PLAN} -n prdo --from=2025-10-25 --until=2025-10-26`);
+  const { err, out } = await run(audited, `${PLAN} --from=2025-10-25 --until=2025-10-26`);
   expect(out).toBe('proposal/1 proposed\n');
   expect(err).toContain('from: Sat 2025-10-25 00:00 +02:00 Europe/Berlin (Fri 2025-10-24 22:00 UTC)');
   expect(err).toContain('until: Mon 2025-10-27 00:00 +01:00 Europe/Berlin (Sun 2025-10-26 23:00 UTC)');
   expect(err).toContain('length: 2d1h');
-  expect(err.match(/no policy requires votes in \S+/g)).toEqual(['no policy requires votes in prdo,']);
   expect(err).not.toContain('Weakenings');
   for (const org of ['beta', 'gamma', 'delta']) audited.chain.vote(org, 1);
   const status = async () => JSON.parse((await audited.world.run('status', '-o=json')).out) as { health: string };

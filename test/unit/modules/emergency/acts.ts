@@ -2,8 +2,8 @@ import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { stateDocument } from '../../../../src/replica/state-document.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { Genesis } from '../../../../src/types/chain.ts';
-import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import type { Brake } from '../../../../src/modules/emergency/types.ts';
+import type { ConfigChange, ConfigChanges } from '../../../../src/types/config-change.ts';
+import type { Brake, Period } from '../../../../src/modules/emergency/types.ts';
 import { SPEC } from '../admission/results/results.ts';
 import { CLUSTER, genesisOf, sha256, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
 import { BRAKES_KEY, PLANNED_BRAKES_KEY } from '../../../../src/modules/emergency/state-keys.ts';
@@ -41,9 +41,16 @@ export function brakeUntil(chain: TestChain, org: string, untilMs: number): Conf
 }
 
 /** The vote that plans a brake. Its times count from now. */
-export function planOf(chain: TestChain, fromMs: number, untilMs: number, namespaces = ['prod-web']): ConfigChange {
+export function planOf(chain: TestChain, fromMs: number, untilMs: number, namespaces = ['prod-web']): ConfigChanges['brake-plan'] {
   const times = { fromMs: chain.nowMs + fromMs, untilMs: chain.nowMs + untilMs };
   return { type: 'brake-plan', clusters: [CLUSTER], match: [{ namespaces }], reason: 'the sale', ...times };
+}
+
+/** The same with several periods. They do not follow its rule, which the chain does not read. */
+export function weeklyPlanOf(chain: TestChain, fromNow: readonly Period[], namespaces?: string[]): ConfigChanges['brake-plan'] {
+  const periods = fromNow.map(([sinceMs, untilMs]) => [chain.nowMs + sinceMs, chain.nowMs + untilMs] as const);
+  const plan = planOf(chain, fromNow[0]![0], fromNow.at(-1)![1], namespaces);
+  return { ...plan, weekly: { periods, rule: 'Fri 16:00 to Mon 08:00', timeZone: 'Europe/Berlin' } };
 }
 
 /** Returns its number. */

@@ -38,7 +38,7 @@ export class Brakes {
     this.#votes = changes;
     this.#planned = plannedPeriods(changes);
     this.#held = this.#planned.map((brake) => {
-      return { ...brake, name: `brake/${brake.id}`, periods: [[brake.sinceMs, brake.untilMs]], named: [], count: 0 };
+      return { ...brake, name: `brake/${brake.id}`, named: [], count: 0 };
     });
   }
 
@@ -80,9 +80,9 @@ export class Brakes {
   plannedRows(): readonly Row[] {
     const scope = this.#scope;
     return this.#planned
-      .filter(({ sinceMs, untilMs }) => overlapsPeriod(scope, sinceMs, untilMs))
+      .filter(({ periods }) => periods.some((period) => overlapsPeriod(scope, ...period)))
       .filter(({ clusters }) => scope.cluster === null || matchesAnyGlob(clusters, scope.cluster))
-      .map(({ id, clusters, match, reason, sinceMs, untilMs, vote, endings }) =>
+      .map(({ id, clusters, match, reason, sinceMs, untilMs, vote, notes }) =>
         newRow('event', sinceMs, {
           exception: 'brake',
           until: timeOf(untilMs),
@@ -94,10 +94,7 @@ export class Brakes {
           proposal: id,
           notes: [
             `planned by a vote on ${timeText(Date.parse(vote.time))}, and in force until ${timeText(untilMs)}`,
-            ...endings.map(
-              ({ proposal, approvers }) =>
-                `cut short by proposal/${proposal}, approved by ${approvers.map(({ member }) => member).join(', ')}`,
-            ),
+            ...notes,
           ],
         }),
       );
