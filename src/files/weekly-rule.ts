@@ -36,7 +36,8 @@ export function parseWeeklyRule(given: string): WeeklyRule | { readonly problem:
   if (!(beginMinute < DAY_MINUTES && endClock <= DAY_MINUTES)) return { problem: 'this time of day does not exist' };
   const laterDays = lastDay === undefined ? 0 : (lastDay - (days[0] ?? 0) + 7) % 7;
   const endMinute = laterDays * DAY_MINUTES + endClock;
-  if (endMinute === beginMinute) return { problem: 'it begins and ends at the same time; a whole day is 00:00 to 24:00' };
+  if (endMinute === beginMinute)
+    return { problem: 'it begins and ends at the same time; a whole day is 00:00 to 24:00' };
   const cycle = lastDay === undefined ? DAY_MINUTES : WEEK_MINUTES;
   const beginText = `${ranges.map((range) => range.map(nameOf).join('-')).join(',')} ${begin.padStart(5, '0')}`;
   const endText = `${lastDay === undefined ? '' : `${nameOf(lastDay)} `}${end.padStart(5, '0')}`;

@@ -87,9 +87,11 @@ export type Act =
       readonly starts: 'now' | 'soon';
       readonly isLong: boolean;
       readonly isElsewhere?: true;
+      /** It has three periods, where the rules allow that. */
+      readonly recurs?: true;
     }
-  /** A vote ends or cancels the oldest one. */
-  | { readonly act: 'end brake' }
+  /** A vote ends or cancels the oldest one, or skips its next period if it recurs. */
+  | { readonly act: 'end brake'; readonly skips?: true }
   /** The policy ends or only warns, Mallory edits, and the namespace is governed again. */
   | { readonly act: 'ungovern'; readonly edits: readonly Edit[]; readonly how?: 'warn' }
   | { readonly act: 'wait'; readonly for: 'reports' | 'most of a rollback period' | 'a deadline' | 'all deadlines' };
@@ -248,8 +250,9 @@ function actsOn(
       starts: among('now', 'now', 'soon'),
       isLong: fc.boolean(),
       isElsewhere: sometimes(among(true), 6),
+      recurs: sometimes(among(true), 2),
     }),
-    weighted(hasBrakes ? 2 : 0, { act: among('end brake') }),
+    weighted(hasBrakes ? 2 : 0, { act: among('end brake'), skips: sometimes(among(true), 2) }),
     weighted(hasBrakes ? 5 : 0, {
       ...routine,
       edits,

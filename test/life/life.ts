@@ -124,8 +124,10 @@ class Player {
       case 'end brake': {
         const [brake] = this.#liveBrakes();
         if (brake === undefined) return;
-        await world.endBrake?.(brake.id);
-        brake.untilMs = world.now();
+        const skips = act.skips === true && brake.recurs;
+        const ended = skips ? [brake] : this.#liveBrakes().filter(({ id }) => id === brake.id);
+        await world.endBrake?.(brake.id, skips);
+        for (const period of ended) period.untilMs = world.now();
         return;
       }
       case 'ungovern':
@@ -143,12 +145,18 @@ class Player {
     return this.#oracle.brakes.filter(({ untilMs }) => this.#world.now() < untilMs);
   }
 
-  async #planBrake({ starts, isLong, isElsewhere }: Extract<Act, { act: 'plan brake' }>): Promise<void> {
+  async #planBrake(act: Extract<Act, { act: 'plan brake' }>): Promise<void> {
+    const { starts, isLong, isElsewhere } = act;
+    const recurs = act.recurs === true && this.#world.hasWeeklyBrakes === true;
     const { executionMs } = this.#world.timing;
-    const fromMs = this.#world.now() + (starts === 'soon' ? executionMs / 2 : 0);
-    const untilMs = fromMs + (isLong ? 20 * executionMs : executionMs / 2);
-    const id = await this.#world.planBrake?.(fromMs, untilMs, isElsewhere === true);
-    if (id !== undefined && !isElsewhere) this.#oracle.brakes.push({ id, fromMs, untilMs });
+    const firstMs = this.#world.now() + (starts === 'soon' ? executionMs / 2 : 0);
+    const lengthMs = isLong ? 20 * executionMs : executionMs / 2;
+    const periods = (recurs ? [0, 2, 4] : [0]).map(
+      (i) => [firstMs + i * lengthMs, firstMs + (i + 1) * lengthMs] as const,
+    );
+    const id = await this.#world.planBrake?.(periods, isElsewhere === true);
+    if (id !== undefined && !isElsewhere)
+      this.#oracle.brakes.push(...periods.map(([fromMs, untilMs]) => ({ id, recurs, fromMs, untilMs })));
   }
 
   async #ungoverned(edits: readonly Edit[], isFounding: boolean): Promise<void> {
@@ -198,9 +206,10 @@ class Player {
       changes.unshift({ name, to: script });
       if (this.#oracle.of(name).live !== null) changes.unshift({ name, to: null });
     }
-    const passes = this.#liveBrakes()
-      .map(({ id }) => id)
-      .slice(0, act.passes === 'first' ? 1 : undefined);
+    const passes = [...new Set(this.#liveBrakes().map(({ id }) => id))].slice(
+      0,
+      act.passes === 'first' ? 1 : undefined,
+    );
     const terms = {
       ...(act.passes && passes.length > 0 && { passes }),
       ...(applier && !this.#oracle.left.has(applier) && { applier }),

@@ -103,8 +103,10 @@ export interface World {
   ratify(): Promise<readonly string[]>;
 
   /** Members plan a brake, for this namespace or another one. Returns its number. Only lives with `hasBrakes` need these two. */
-  planBrake?(fromMs: number, untilMs: number, isElsewhere: boolean): Promise<number>;
-  endBrake?(id: number): Promise<void>;
+  planBrake?(periods: readonly (readonly [fromMs: number, untilMs: number])[], isElsewhere: boolean): Promise<number>;
+  endBrake?(id: number, skipsPeriod: boolean): Promise<void>;
+  /** Whether a brake can have several periods. */
+  readonly hasWeeklyBrakes?: boolean;
 
   /** Bob is voted out, and keeps his permissions in the cluster. */
   removeBob(): Promise<void>;

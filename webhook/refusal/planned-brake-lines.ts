@@ -29,7 +29,11 @@ function passLines({ toPass, proposal }: PlannedStop, hasVotes: boolean, sender:
 /** Nobody should give up a year of weekends for one release. */
 function endLine({ id, weekly }: PlannedStop, sender: Sender | undefined): string {
   const [effect, flag] = weekly === undefined ? ['ends', '--release'] : ['skips this period of', '--skip'];
-  return memberCommand(sender, `To ask for a vote that ${effect} the brake`, `kubectl chain propose brake ${flag} ${id}`);
+  return memberCommand(
+    sender,
+    `To ask for a vote that ${effect} the brake`,
+    `kubectl chain propose brake ${flag} ${id}`,
+  );
 }
 
 /** The ways on for a change that has its votes. */

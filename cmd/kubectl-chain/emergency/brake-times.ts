@@ -72,6 +72,8 @@ function zoneOption(given: string | undefined): string {
   const name = zoneName(given ?? localZone() ?? '');
   if (name !== undefined) return name;
   const problem =
-    given === undefined ? 'the time zone of this machine has no name' : `${inline(given)} is not the name of a time zone`;
+    given === undefined
+      ? 'the time zone of this machine has no name'
+      : `${inline(given)} is not the name of a time zone`;
   throw usageError(`${problem}; to follow summer time, a weekly brake needs a name such as --time-zone Europe/Berlin`);
 }

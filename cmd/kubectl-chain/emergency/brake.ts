@@ -117,7 +117,9 @@ export function proposeBrake(terminal: Terminal, words: readonly string[], optio
     const id = named.length === 0 ? brakeNumber(name) : undefined;
     if (id !== undefined) {
       const planned = await readPlannedBrake(session, id);
-      return [extend === undefined ? endBrake(planned, until, nowMs) : await followBrake(session, identity, planned, options)];
+      return [
+        extend === undefined ? endBrake(planned, until, nowMs) : await followBrake(session, identity, planned, options),
+      ];
     }
     if (until !== undefined)
       throw usageError('--until works only for a planned brake; specify that brake by its number');

@@ -59,7 +59,10 @@ export const emergencyCommands: readonly CommandDefinition[] = [
           '--weekly <rule>',
           'hold only at these times of each week, such as "Fri 16:00 to Mon 08:00" or "Mon-Thu 18:00 to 08:00"; for a year, unless you give --until or --for',
         )
-        .option('--time-zone <name>', 'the time zone of --weekly and of its --from and --until, such as Europe/Berlin (default: that of this machine)')
+        .option(
+          '--time-zone <name>',
+          'the time zone of --weekly and of its --from and --until, such as Europe/Berlin (default: that of this machine)',
+        )
         .option('--skip <id>', 'skip the running or next period of the weekly brake with this number')
         .option('--on <day>', 'with --skip: skip the period that begins or holds on this day instead')
         .option(
@@ -70,7 +73,10 @@ export const emergencyCommands: readonly CommandDefinition[] = [
           '--extend <org>',
           'the brake to extend: ORG, [ORG/]MEMBER or TEAM (to at most 24h from now), or the number of a planned brake',
         )
-        .option('--for <duration>', 'how long a planned brake lasts; with --extend, how much time to add (default 1h, or a year for a weekly brake)'),
+        .option(
+          '--for <duration>',
+          'how long a planned brake lasts; with --extend, how much time to add (default 1h, or a year for a weekly brake)',
+        ),
     run: async (terminal, words, options) => (await import('./brake.ts')).proposeBrake(terminal, words, options),
   },
   {

@@ -321,8 +321,7 @@ export const cliErrors = {
   ),
   CLI_IDLE_BRAKE: entry<{ reasons: readonly string[]; governed: string }>(
     400,
-    (p) =>
-      `this brake, or a part of it, would stop nothing: ${p.reasons.join('; ')}. This chain governs ${p.governed}`,
+    (p) => `this brake, or a part of it, would stop nothing: ${p.reasons.join('; ')}. This chain governs ${p.governed}`,
     'A brake stops only changes that need votes. Correct the name, or leave that part out, and run the command again. To see what needs votes, run: kubectl chain policies.',
   ),
   CLI_NOTHING: entry<{ what: string }>(400, (p) => `nothing to do: ${p.what}`, 'No action needed.'),

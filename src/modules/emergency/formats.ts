@@ -114,13 +114,21 @@ export const configChanges = {
     untilMs: ms,
     weekly: z
       .strictObject({
-        periods: z.array(z.tuple([ms, ms])).min(1).max(BRAKE_PERIODS_MAX),
+        periods: z
+          .array(z.tuple([ms, ms]))
+          .min(1)
+          .max(BRAKE_PERIODS_MAX),
         rule: oneLine(NAME_MAX),
         timeZone: oneLine(NAME_MAX),
       })
       .exactOptional(),
   }),
-  'brake-end': z.strictObject({ type: z.literal('brake-end'), brake: positive, untilMs: ms, resumesMs: ms.exactOptional() }),
+  'brake-end': z.strictObject({
+    type: z.literal('brake-end'),
+    brake: positive,
+    untilMs: ms,
+    resumesMs: ms.exactOptional(),
+  }),
   'breakglass-ratify': z.strictObject({
     type: z.literal('breakglass-ratify'),
     org: orgId,

@@ -62,7 +62,9 @@ export function brakeRemarks(docs: ReadDocuments, nowMs: number, proposal: Grant
       ? ''
       : say`It recurs, and this change passes it in every period for as long as the approval lasts. The change can be applied until ${moment(timeOf(untilMs))} at the latest, which covers ${words(counted(periodsBetween(brake, fromMs, untilMs).length, 'period'))}`;
   return [
-    ...passed.map((one) => remark('brake-passed', say`this change PASSES the planned brake/${one.id}`, one, passedPeriods(one))),
+    ...passed.map((one) =>
+      remark('brake-passed', say`this change PASSES the planned brake/${one.id}`, one, passedPeriods(one)),
+    ),
     ...inTheWay.map((one) => {
       const [kind, limit] =
         periodOf(one)[0] <= fromMs

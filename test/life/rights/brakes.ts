@@ -4,8 +4,10 @@ import type { History } from '../history.ts';
 import type { Request } from '../world.ts';
 import type { Right, Verdict } from './verdict.ts';
 
+/** One period. Those of a weekly brake have the same number. */
 export interface PlannedBrake {
   readonly id: number;
+  readonly recurs: boolean;
   readonly fromMs: number;
   untilMs: number;
 }

@@ -32,7 +32,13 @@ test.each([
 
 test('a rule and a zone have one spelling', () => {
   expect(parseWeeklyRule(' friday  16:00 TO monday 8:00')).toMatchObject({ text: WEEKEND });
-  expect(['europe/berlin', 'UTC', 'CET', '+01:00', 'Europe/Nowhere'].map(zoneName)).toEqual([BERLIN, 'UTC', undefined, undefined, undefined]);
+  expect(['europe/berlin', 'UTC', 'CET', '+01:00', 'Europe/Nowhere'].map(zoneName)).toEqual([
+    BERLIN,
+    'UTC',
+    undefined,
+    undefined,
+    undefined,
+  ]);
 });
 
 test.each([

@@ -21,6 +21,9 @@ import { at, listAt } from '../../../src/change/json.ts';
 import { USUAL_RESOURCES } from '../../../src/governance/emergency.ts';
 import { stateDocument } from '../../../src/replica/state-document.ts';
 import { breakGlassKey } from '../../../src/modules/emergency/state-keys.ts';
+import { nextPeriod } from '../../../src/modules/emergency/brake-periods.ts';
+import { PLANNED_BRAKES_KEY } from '../../../src/modules/emergency/state-keys.ts';
+import type { Period } from '../../../src/modules/emergency/types.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
 import type { ApiResource } from '../../../src/kube/discovery.ts';
 import { mixesOperations } from '../../../src/modules/admission/grants/list.ts';
@@ -358,13 +361,21 @@ export class Product {
     return printed;
   }
 
-  planBrake(namespace: string, fromMs: number, untilMs: number): number {
-    const match = [{ namespaces: [namespace] }];
-    return this.#configure([{ type: 'brake-plan', clusters: ['*'], match, reason: 'the sale', fromMs, untilMs }]);
+  get hasWeeklyBrakes(): boolean {
+    return this.#context.appVersion >= SINCE_VERSION.weeklyBrakes;
   }
 
-  endBrake(brake: number): void {
-    this.#configure([{ type: 'brake-end', brake, untilMs: 0 }]);
+  planBrake(namespace: string, periods: readonly Period[]): number {
+    const match = [{ namespaces: [namespace] }];
+    const weekly = { periods, rule: 'not read by the chain', timeZone: 'UTC' };
+    const times = { fromMs: periods[0]![0], untilMs: periods.at(-1)![1], ...(periods.length > 1 && { weekly }) };
+    return this.#configure([{ type: 'brake-plan', clusters: ['*'], match, reason: 'the sale', ...times }]);
+  }
+
+  endBrake(brake: number, skipsPeriod: boolean): void {
+    const planned = stateDocument(this.#chain.app, PLANNED_BRAKES_KEY)!.find(({ id }) => id === brake)!;
+    const [untilMs, resumesMs] = nextPeriod(planned, this.#chain.nowMs)!;
+    this.#configure([{ type: 'brake-end', brake, ...(skipsPeriod ? { untilMs, resumesMs } : { untilMs: 0 }) }]);
   }
 
   removeMember(name: string): void {

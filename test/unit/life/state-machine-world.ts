@@ -202,12 +202,16 @@ export class StateMachineWorld implements World {
     return this.#product.ratify();
   }
 
-  async planBrake(fromMs: number, untilMs: number, isElsewhere: boolean): Promise<number> {
-    return this.#product.planBrake(isElsewhere ? 'elsewhere' : NAMESPACE, fromMs, untilMs);
+  get hasWeeklyBrakes(): boolean {
+    return this.#product.hasWeeklyBrakes;
   }
 
-  async endBrake(id: number): Promise<void> {
-    this.#product.endBrake(id);
+  async planBrake(periods: readonly (readonly [number, number])[], isElsewhere: boolean): Promise<number> {
+    return this.#product.planBrake(isElsewhere ? 'elsewhere' : NAMESPACE, periods);
+  }
+
+  async endBrake(id: number, skipsPeriod: boolean): Promise<void> {
+    this.#product.endBrake(id, skipsPeriod);
   }
 
   async removeBob(): Promise<void> {

@@ -244,7 +244,10 @@ test('a weekly brake is announced once at its first start, and once after its la
     chain.advance(HOUR_MS).block();
     told.push(await texts());
   }
-  const [first, last] = [expect.stringContaining('in 3 periods that do NOT follow'), expect.stringContaining('has ended')];
+  const [first, last] = [
+    expect.stringContaining('in 3 periods that do NOT follow'),
+    expect.stringContaining('has ended'),
+  ];
   expect(told).toEqual([[first], [], [], [], [], [last]]);
 });
 

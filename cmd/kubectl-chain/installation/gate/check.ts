@@ -18,7 +18,12 @@ import { policiesInForce } from '../../../../src/review/chain/policies-in-force.
 import { everyStatus } from '../../core/chain/replica-statuses.ts';
 import { clusterOf, withReadSession, type Session } from '../../core/chain/session.ts';
 import { plannedBrakeProblems } from '../../emergency/brake-problems.ts';
-import { documentOf, evaluateOnState, organisations, registeredClusters } from '../../../../src/review/chain/state-documents.ts';
+import {
+  documentOf,
+  evaluateOnState,
+  organisations,
+  registeredClusters,
+} from '../../../../src/review/chain/state-documents.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { listerOf } from '../../../../src/review/cluster/list-of.ts';
 import { coveredNamespaces } from '../../../../src/review/coverage/holes.ts';
@@ -233,7 +238,9 @@ async function ownAmong({ terminal }: Session, orgs: readonly Organisation[]): P
 async function brakeLayers({ reader, terminal }: Session): Promise<readonly Layer[]> {
   const problems = await evaluateOnState(reader, (docs) => plannedBrakeProblems(docs, terminal.nowMs()));
   const layer = { layer: 'brakes', required: false, notCovered: 'changes that need no votes' };
-  return problems.length === 0 ? [] : [{ ...layer, ...withProblems(problems), summary: 'a planned brake needs attention' }];
+  return problems.length === 0
+    ? []
+    : [{ ...layer, ...withProblems(problems), summary: 'a planned brake needs attention' }];
 }
 
 function findingsLayer(open: readonly Finding[], naming: Naming): Layer {

@@ -112,7 +112,9 @@ export async function provenPart(
   const doubleSigners = describeEquivocations(documentOf(values, EQUIVOCATIONS_KEY) ?? {});
   const exceptions = await emergencies(reader, values, nowMs);
   const ofBrakes =
-    exceptions.plannedBrakes.length === 0 ? [] : await evaluateOnState(reader, (docs) => plannedBrakeProblems(docs, nowMs));
+    exceptions.plannedBrakes.length === 0
+      ? []
+      : await evaluateOnState(reader, (docs) => plannedBrakeProblems(docs, nowMs));
   const rollbacks = await otherRollbacks(session, documentOf(values, OTHER_ROLLBACKS_KEY)?.listed ?? [], nowMs);
   const stepIns = (documentOf(values, STEP_INS_KEY) ?? []).map(stepInJson);
   const naming = namingOf(documentOf(values, KEY.orgs)?.length ?? 0, names.length);

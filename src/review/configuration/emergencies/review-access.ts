@@ -56,7 +56,9 @@ async function brakeWarnings(context: ReviewContext, grant: AccessGrant): Promis
   return ((await context.document(PLANNED_BRAKES_KEY)) ?? [])
     .filter(
       (brake) =>
-        periodsBetween(brake, nowMs, nowMs + grant.forMs).length > 0 && matchesAnyGlob(brake.clusters, grant.cluster) && brake.match.some(isThere),
+        periodsBetween(brake, nowMs, nowMs + grant.forMs).length > 0 &&
+        matchesAnyGlob(brake.clusters, grant.cluster) &&
+        brake.match.some(isThere),
     )
     .map(({ id }) => `during the planned brake/${id}, this access allows only exec and port-forward`);
 }

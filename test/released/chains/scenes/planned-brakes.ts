@@ -27,7 +27,15 @@ function weeklyBrake(chain: Recorder): void {
   const periods = [5, 15, 25, 35, 45].map((minutes) => [at(minutes), at(minutes + 5)] as const);
   // The chain does not read the rule.
   const weekly = { periods, rule: 'Fri 16:00 to Mon 08:00', timeZone: 'Europe/Berlin' };
-  chain.decide({ type: 'brake-plan', clusters: ['*'], match: [{}], reason: 'weekends', fromMs: at(5), untilMs: at(50), weekly });
+  chain.decide({
+    type: 'brake-plan',
+    clusters: ['*'],
+    match: [{}],
+    reason: 'weekends',
+    fromMs: at(5),
+    untilMs: at(50),
+    weekly,
+  });
   const brake = chain.document<{ id: number }[]>('planned-brakes')[0]!.id;
   const approvedAt = (minutes: number) => {
     chain.pass(at(minutes) - chain.nowMs);
@@ -42,7 +50,8 @@ function weeklyBrake(chain: Recorder): void {
   chain.request(first, 'ADMITTED');
   const second = approvedAt(16);
   chain.request(second, 'REFUSED');
-  for (const [untilMs, resumesMs] of periods.slice(1, 3)) chain.decide({ type: 'brake-end', brake, untilMs, resumesMs });
+  for (const [untilMs, resumesMs] of periods.slice(1, 3))
+    chain.decide({ type: 'brake-end', brake, untilMs, resumesMs });
   chain.request(second, 'ADMITTED');
   chain.request(approvedAt(26), 'ADMITTED');
   const last = approvedAt(36);

@@ -19,11 +19,11 @@ const run = (...args: readonly string[]): Promise<Ran> =>
   world.run(...args, '--key', keyFile(world, 'ann of alpha'), '--yes');
 
 test('a brake is engaged without a vote, is the first line of status, and a vote releases or extends it', async () => {
-  const engaged = await run('brake', 'deploy', 'pv', '-n', 'prod-web', '--for=30m', '--reason=odd images');
+  const engaged = await run('brake', 'deploy', 'crd', '-n', 'prod-web', '--for=30m', '--reason=odd images');
   expect(engaged.out).toBe('brake/alpha engaged\n');
   const { err } = await world.run('status');
   expect(err).toMatch(
-    /^BRAKE: alpha\/ann pulled the brake for "odd images": approved changes to deployments.apps in prod-web; persistentvolumes are refused until \S+Z; to release it: ask alpha\/ann, .* to run kubectl chain propose brake --release alpha\n/,
+    /^BRAKE: alpha\/ann pulled the brake for "odd images": approved changes to deployments.apps in prod-web; customresourcedefinitions.apiextensions.k8s.io are refused until \S+Z; to release it: ask alpha\/ann, .* to run kubectl chain propose brake --release alpha\n/,
   );
   const status = JSON.parse((await world.run('status', '-o=json')).out) as object;
   expect(status).toMatchObject({

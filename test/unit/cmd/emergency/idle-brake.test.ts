@@ -21,7 +21,11 @@ function company(): Audited {
     policies: [
       namespacePolicy('shop', require),
       policy('own', { namespaces: ['chain'] }),
-      policy('production', { resources: DEPLOYMENTS, namespaces: ['prod-*'] }, { exclude: [{ namespaces: ['prod-test'] }] }),
+      policy(
+        'production',
+        { resources: DEPLOYMENTS, namespaces: ['prod-*'] },
+        { exclude: [{ namespaces: ['prod-test'] }] },
+      ),
       policy('trial', { namespaces: ['staging'] }, { mode: 'warn' }),
       policy('shells', { operations: ['CONNECT'], namespaces: ['bank'] }),
     ],
@@ -54,8 +58,15 @@ test.each([
   const { world } = company();
   const key = keyFile(world, 'ann of alpha');
   for (const [i, command] of ['propose brake', 'brake'].entries()) {
-    const { code, err } = await world.run(...`${command} ${scope} --for=1h --reason=sale --yes`.split(/ +/), '--key', key);
-    expect([code === 0, /This chain governs .*shop.*CLI_IDLE_BRAKE/s.test(err)], err).toEqual([expected[i], !expected[i]]);
+    const { code, err } = await world.run(
+      ...`${command} ${scope} --for=1h --reason=sale --yes`.split(/ +/),
+      '--key',
+      key,
+    );
+    expect([code === 0, /This chain governs .*shop.*CLI_IDLE_BRAKE/s.test(err)], err).toEqual([
+      expected[i],
+      !expected[i],
+    ]);
   }
 });
 
@@ -65,7 +76,9 @@ test('if its policy ends, the review of a proposed brake and the status of a pla
   chain.configure('alpha', [planOf(chain, DAY_MS, 2 * DAY_MS, ['shop'])]);
   const warned = async () => [
     (await world.run('show', 'proposal/2')).out.includes('stops nothing'),
-    (JSON.parse((await world.run('status', '-o=json')).out) as StatusJson).problems.some(({ kind }) => kind === 'brake-idle'),
+    (JSON.parse((await world.run('status', '-o=json')).out) as StatusJson).problems.some(
+      ({ kind }) => kind === 'brake-idle',
+    ),
   ];
   expect(await warned()).toEqual([false, false]);
   const replaces = chain.policies().find(({ name }) => name === 'shop')!.digest;

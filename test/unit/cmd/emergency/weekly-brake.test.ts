@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { StatusJson } from '../../../../cmd/kubectl-chain/installation/status/status-json.ts';
+import { encodeDetails } from '../../../../src/modules/proposals/details.ts';
 import type { ShownJson } from '../../../../src/review/proposal/shown-json.ts';
 import { decide } from '../../modules/committee/set-changes.ts';
 import { HOUR_MS, weeklyPlanOf } from '../../modules/emergency/acts.ts';
@@ -89,19 +90,30 @@ test('status warns a month before the end, until a vote has followed its advice'
   goTo('2025-11-30T00:00Z');
   const [problem, ...others] = await problems();
   expect([problem?.kind, others]).toEqual(['brake-runs-out', []]);
-  expect(await voted(...(problem?.text.split('propose brake ')[1]?.split(' ') ?? []))).toContain('from: Fri 2026-01-02 16:00');
+  expect(await voted(...(problem?.text.split('propose brake ')[1]?.split(' ') ?? []))).toContain(
+    'from: Fri 2026-01-02 16:00',
+  );
   expect(await problems()).toEqual([]);
 });
 
 test('a rule that does not give the signed periods is shown as false, and the periods are listed', async () => {
   const { chain, world } = audited;
-  decide(chain, [weeklyPlanOf(chain, [[HOUR_MS, 2 * HOUR_MS], [DAY_MS, 80 * DAY_MS]])]);
+  decide(chain, [
+    weeklyPlanOf(chain, [
+      [HOUR_MS, 2 * HOUR_MS],
+      [DAY_MS, 80 * DAY_MS],
+    ]),
+  ]);
   const { out } = await world.run('show', 'proposal/1');
   expect(out).toContain('do NOT follow the rule');
   expect(out.match(/\+ period: /g)).toHaveLength(2);
   expect((await problems()).map(({ kind }) => kind)).toEqual(['brake-false-rule']);
   audited.later(2 * DAY_MS);
-  const others = [(await world.run('status')).err, (await world.run('proposals', '--all')).out, JSON.stringify(await audited.report())];
+  const others = [
+    (await world.run('status')).err,
+    (await world.run('proposals', '--all')).out,
+    JSON.stringify(await audited.report()),
+  ];
   for (const text of [out, ...others]) expect(text).not.toContain('every Fri');
 });
 
@@ -113,17 +125,30 @@ test.each([
   await voted(...PLAN);
   goTo(time);
   refused(audited, 'web:1', 'web:2');
-  const { out } = await audited.world.run('show', 'proposal/2', '-o=json', '--key', keyFile(audited.world, 'ann of alpha'));
+  const { out } = await audited.world.run(
+    'show',
+    'proposal/2',
+    '-o=json',
+    '--key',
+    keyFile(audited.world, 'ann of alpha'),
+  );
   expect((JSON.parse(out) as ShownJson).voterReview.context.map(({ kind }) => kind)).toEqual(kinds);
 });
 
 test('the review of a change that passes the brake says how many periods it can pass', async () => {
   await voted(...PLAN);
   const { chain } = audited;
-  const written = audited.written('prod-web', 'ci');
-  chain.propose('alpha', [written.change], { body: { terms: { passesBrakes: [1], notAfterMs: chain.nowMs + 20 * DAY_MS } } });
-  audited.serveDetails();
-  const { out } = await audited.world.run('show', 'proposal/2', '-o=json', '--key', keyFile(audited.world, 'ann of alpha'));
+  const { change } = audited.written('prod-web', 'ci');
+  const terms = { passesBrakes: [1], notAfterMs: chain.nowMs + 20 * DAY_MS };
+  chain.propose('alpha', [change], { body: { terms } });
+  audited.node.bodies.set(chain.proposal(2).details!, encodeDetails({ ...chain.details([change]), terms }));
+  const { out } = await audited.world.run(
+    'show',
+    'proposal/2',
+    '-o=json',
+    '--key',
+    keyFile(audited.world, 'ann of alpha'),
+  );
   expect(out).toContain('3 periods');
 });
 

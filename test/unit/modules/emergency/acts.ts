@@ -41,13 +41,22 @@ export function brakeUntil(chain: TestChain, org: string, untilMs: number): Conf
 }
 
 /** The vote that plans a brake. Its times count from now. */
-export function planOf(chain: TestChain, fromMs: number, untilMs: number, namespaces = ['prod-web']): ConfigChanges['brake-plan'] {
+export function planOf(
+  chain: TestChain,
+  fromMs: number,
+  untilMs: number,
+  namespaces = ['prod-web'],
+): ConfigChanges['brake-plan'] {
   const times = { fromMs: chain.nowMs + fromMs, untilMs: chain.nowMs + untilMs };
   return { type: 'brake-plan', clusters: [CLUSTER], match: [{ namespaces }], reason: 'the sale', ...times };
 }
 
 /** The same with several periods. They do not follow its rule, which the chain does not read. */
-export function weeklyPlanOf(chain: TestChain, fromNow: readonly Period[], namespaces?: string[]): ConfigChanges['brake-plan'] {
+export function weeklyPlanOf(
+  chain: TestChain,
+  fromNow: readonly Period[],
+  namespaces?: string[],
+): ConfigChanges['brake-plan'] {
   const periods = fromNow.map(([sinceMs, untilMs]) => [chain.nowMs + sinceMs, chain.nowMs + untilMs] as const);
   const plan = planOf(chain, fromNow[0]![0], fromNow.at(-1)![1], namespaces);
   return { ...plan, weekly: { periods, rule: 'Fri 16:00 to Mon 08:00', timeZone: 'Europe/Berlin' } };

@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Brake } from '../../../../src/modules/emergency/types.ts';
+import { PLANNED_BRAKES_KEY } from '../../../../src/modules/emergency/state-keys.ts';
+import { stateDocument } from '../../../../src/replica/state-document.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { changeOf, CLUSTER, type TestChain } from '../../state-machine/test-chain.ts';
 import { ALPHA, company, decideBy, newestProposal } from '../committee/company.ts';
@@ -15,7 +17,7 @@ import {
   twoTeams,
   whoDecides,
 } from '../committee/two-teams.ts';
-import { brakeUntil, HOUR_MS } from './acts.ts';
+import { brakeUntil, HOUR_MS, weeklyPlanOf } from './acts.ts';
 
 const TOO_FAR = 'GOVERNANCE_BRAKE_REACH';
 type Reach = Pick<Brake, 'clusters' | 'match' | 'team'>;
@@ -158,6 +160,21 @@ describe('who votes', () => {
     ["a team's, for everything", { ...EVERYTHING, team: 'pay' }, []],
   ])('on a planned brake that is %s', (_whose, reach, deciders) => {
     expect(whoDecides(twoTeams, plan(reach))).toEqual(deciders);
+  });
+
+  test("on a skipped period of a team's weekly brake", () => {
+    const weekly = (): TestChain => {
+      const chain = twoTeams();
+      const periods = [1, 3].map((hours) => [hours * HOUR_MS, (hours + 1) * HOUR_MS] as const);
+      expect(decideBy(chain, PAY, { ...weeklyPlanOf(chain, periods), ...OF_PAY })).toBe('EXECUTED');
+      return chain;
+    };
+    const skip = (chain: TestChain): ConfigChange => {
+      const { id, weekly: voted } = stateDocument(chain.app, PLANNED_BRAKES_KEY)![0]!;
+      const [untilMs, resumesMs] = voted!.periods[0]!;
+      return { type: 'brake-end', brake: id, untilMs, resumesMs };
+    };
+    expect(whoDecides(weekly, skip)).toEqual(['pay', 'committee']);
   });
 
   describe.each<[string, string, Reach, readonly string[]]>([

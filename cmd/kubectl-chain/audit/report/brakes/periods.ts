@@ -33,7 +33,10 @@ export function plannedPeriods(votes: Votes): readonly PlannedPeriod[] {
       ...planned,
       id: vote.proposal,
       sinceMs: Math.max(fromMs, Date.parse(vote.time)),
-      untilMs: Math.min(change.untilMs, ...ends.flatMap(({ endMs, resumesMs }) => (resumesMs === undefined ? endMs : []))),
+      untilMs: Math.min(
+        change.untilMs,
+        ...ends.flatMap(({ endMs, resumesMs }) => (resumesMs === undefined ? endMs : [])),
+      ),
       skipped: ends.flatMap(({ endMs, resumesMs }) => (resumesMs === undefined ? [] : [[endMs, resumesMs] as const])),
     };
     const periods = periodsOf(brake);
@@ -54,11 +57,7 @@ function ruleNotes({ weekly }: PlannedBrake, periods: readonly Period[]): readon
 }
 
 /** The times of a brake that a member engaged. There are several if a vote brought it back after its end. */
-export function engagedPeriods(
-  votes: Votes,
-  payload: BrakePayload,
-  timeMs: number,
-): readonly Period[] {
+export function engagedPeriods(votes: Votes, payload: BrakePayload, timeMs: number): readonly Period[] {
   let brake = engagedBrake(payload, timeMs);
   const ends = new Map([[brake.sinceMs, brake.untilMs]]);
   for (const { change, row } of votes) {
