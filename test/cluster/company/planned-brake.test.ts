@@ -31,29 +31,33 @@ describe('one company', () => {
   const proposed = (text: string): number => Number(/proposal\/(\d+) proposed/.exec(text)?.[1]);
   const approve = (id: number, state?: 'EXECUTED') => world.committee.approve(id, ['alice', 'bob'], state);
 
-  test('a weekly brake holds until a vote skips its period, and check says how to renew it', { timeout: 300_000 }, async () => {
-    await chain('alice', 'status --wait-for=healthy --timeout=120s');
-    // It is noon or so in this zone, whenever the test runs.
-    const offset = new Date().getUTCHours() - 12;
-    const zone = `Etc/GMT${offset < 0 ? '' : '+'}${offset}`;
-    const plan = ['propose', 'brake', '-n', 'shop', '--weekly', 'Mon-Sun 06:00 to 18:00', `--time-zone=${zone}`];
-    const brake = proposed(await chain('alice', [...plan, '--for=10d', '--reason=daytime', '--yes']));
-    await approve(proposalIn(await kubectl('carol', 'create configmap daytime')));
-    await approve(brake, 'EXECUTED');
-    const refusal = await kubectl('carol', 'create configmap daytime');
-    const until = Date.parse(/until (\S+): daytime/.exec(refusal)?.[1] ?? '');
-    expect(until - Date.now(), refusal).toBeLessThanOrEqual(6 * 3_600_000);
-    await approve(proposed(await chain('carol', commandIn(refusal, 'propose brake --skip'))), 'EXECUTED');
-    expect(await kubectl('carol', 'create configmap daytime')).toContain('created');
-    expect(await chain('bob', 'status')).toMatch(/recurs every Mon-Sun 06:00 to 18:00 .* it is skipped from/);
+  test(
+    'a weekly brake holds until a vote skips its period, and check says how to renew it',
+    { timeout: 300_000 },
+    async () => {
+      await chain('alice', 'status --wait-for=healthy --timeout=120s');
+      // It is noon or so in this zone, whenever the test runs.
+      const offset = new Date().getUTCHours() - 12;
+      const zone = `Etc/GMT${offset < 0 ? '' : '+'}${offset}`;
+      const plan = ['propose', 'brake', '-n', 'shop', '--weekly', 'Mon-Sun 06:00 to 18:00', `--time-zone=${zone}`];
+      const brake = proposed(await chain('alice', [...plan, '--for=10d', '--reason=daytime', '--yes']));
+      await approve(proposalIn(await kubectl('carol', 'create configmap daytime')));
+      await approve(brake, 'EXECUTED');
+      const refusal = await kubectl('carol', 'create configmap daytime');
+      const until = Date.parse(/until (\S+): daytime/.exec(refusal)?.[1] ?? '');
+      expect(until - Date.now(), refusal).toBeLessThanOrEqual(6 * 3_600_000);
+      await approve(proposed(await chain('carol', commandIn(refusal, 'propose brake --skip'))), 'EXECUTED');
+      expect(await kubectl('carol', 'create configmap daytime')).toContain('created');
+      expect(await chain('bob', 'status')).toMatch(/recurs every Mon-Sun 06:00 to 18:00 .* it is skipped from/);
 
-    const renewal = commandIn(await chain('alice', 'check'), 'propose brake --extend');
-    const successor = proposed(await chain('alice', renewal));
-    await approve(successor, 'EXECUTED');
-    expect(await chain('alice', 'check')).not.toContain('runs out');
-    for (const id of [brake, successor])
-      await approve(proposed(await chain('alice', `propose brake --release=${id} --yes`)), 'EXECUTED');
-  });
+      const renewal = commandIn(await chain('alice', 'check'), 'propose brake --extend');
+      const successor = proposed(await chain('alice', renewal));
+      await approve(successor, 'EXECUTED');
+      expect(await chain('alice', 'check')).not.toContain('runs out');
+      for (const id of [brake, successor])
+        await approve(proposed(await chain('alice', `propose brake --release=${id} --yes`)), 'EXECUTED');
+    },
+  );
 
   test('one vote lets a change through a planned brake, and one ends it', { timeout: 300_000 }, async () => {
     const healthy = 'status --wait-for=healthy --timeout=120s';
