@@ -10,7 +10,7 @@ import { hashOf, TestChain } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin, terminalOf, type World } from '../fake-terminal.ts';
 
 const ORGS = ['alpha', 'beta', 'gamma', 'delta'];
-const BRAKE = ['brake', '-n', 'shop', '--reason=outage'];
+const BRAKE = ['brake', '-n', 'prod-web', '--reason=outage'];
 cleanUp();
 
 let world: World;
