@@ -1,5 +1,6 @@
 import type { LoggedRecord } from '../../../../src/client/log-range.ts';
 import { counted } from '../../../../src/codec/english.ts';
+import { basisOf } from '../../../../src/governance/basis.ts';
 import type { MutationPayload, SpooledRecordPayload } from '../../../../src/modules/admission/types.ts';
 import { ticketName } from '../../../../src/modules/emergency/tickets.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
@@ -13,7 +14,7 @@ import { Admissions, type Change } from './admissions.ts';
 import type { Decisions } from './decisions.ts';
 import { NOT_OPENED, type Ratification } from '../history/approvals/ratifications.ts';
 import { Impersonations } from './impersonations.ts';
-import { coversPlace } from './places.ts';
+import { coversPlace, reachesScope } from './places.ts';
 import { RETRY_MS } from '../history/log/retries.ts';
 import { newRow, referenceOf, shortTime, timeText, type Row } from './row.ts';
 import { isInPeriod, type Scope } from './scope.ts';
@@ -78,7 +79,7 @@ export class Changes {
       const timeMs = await this.#source.timeOf(record);
       const change = await this.#admissions.ofMutation(record, payload, timeMs);
       const request = `${id} ${payload.attestation.digest.diff}`;
-      if (change === undefined || listed.has(request) || !this.#covers(payload.attestation.attributes, timeMs))
+      if (change === undefined || listed.has(request) || !this.#reaches(payload.attestation.attributes, timeMs))
         continue;
       listed.add(request);
       if (ratifiedMs(ratification) >= this.#scope.sinceMs)
@@ -96,7 +97,7 @@ export class Changes {
       const { payload } = record.transaction;
       if (payload.kind !== 'mutation' || payload.ticket === undefined) continue;
       const { timeMs } = payload.ticket;
-      if (!isInPeriod(this.#scope, timeMs) || !this.#covers(payload.attestation.attributes, timeMs)) continue;
+      if (!isInPeriod(this.#scope, timeMs) || !this.#reaches(payload.attestation.attributes, timeMs)) continue;
       const change = await this.#admissions.ofMutation(record, payload, timeMs);
       if (change !== undefined)
         this.#addOutside({ ...change.row, incident: id, unresolved: true }, 'recorded after the period');
@@ -114,9 +115,12 @@ export class Changes {
     this.#flush(timeMs - RETRY_MS);
     const { payload } = record.transaction;
     for (const write of this.#undecided.add(record))
-      if (this.#covers(write.change.attributes, timeMs)) this.#addUndecided(write, timeMs);
+      if (this.#reaches(write.change.attributes, timeMs)) this.#addUndecided(write, timeMs);
     if (payload.kind === 'spooled-record') this.#addSpooled(payload, record.index, timeMs);
-    if (payload.kind !== 'mutation' || !this.#covers(payload.attestation.attributes, timeMs)) return;
+    if (payload.kind !== 'mutation') return;
+    const { attributes } = payload.attestation;
+    const isEmergency = ['break-glass', 'ticket'].includes(basisOf(record).kind);
+    if (!(isEmergency ? this.#reaches(attributes, timeMs) : this.#covers(attributes, timeMs))) return;
     const first =
       retried === undefined
         ? undefined
@@ -156,6 +160,11 @@ export class Changes {
     return coversPlace(this.#scope, this.#decisions.configuration, change, timeMs);
   }
 
+  /** For a governed change without votes, which also counts if it reaches into the scope from outside. */
+  #reaches(change: ChangeAttributes, timeMs: number): boolean {
+    return reachesScope(this.#scope, this.#decisions.configuration, change, timeMs);
+  }
+
   #addSpooled({ entries }: SpooledRecordPayload, index: number, timeMs: number): void {
     for (const [entry, write] of entries.entries()) {
       if ('gap' in write || 'undecided' in write || !this.#covers(write.attributes, timeMs)) continue;
@@ -173,6 +182,7 @@ export class Changes {
 
   #addUndecided({ change, code, index, entry, witnesses, admitted }: UndecidedWrite, timeMs: number): void {
     const spooled = this.#admissions.ofSpooled(change, index, entry, timeMs);
+    if (spooled.secondPerson === undefined && !this.#covers(change.attributes, timeMs)) return;
     if (this.#isSkippedRead(spooled)) return;
     const row: Row = {
       ...spooled,

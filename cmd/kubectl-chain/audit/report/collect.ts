@@ -15,7 +15,7 @@ import { countsOf, type Counts } from './counts.ts';
 import { dataLosses } from './data-losses.ts';
 import { Decisions } from './decisions.ts';
 import { EarlyEnds } from './early-ends.ts';
-import { suspendedPolicies, unenforcedTimes, type UnenforcedTime } from './gate/enforcement.ts';
+import { isOfOtherCluster, suspendedPolicies, unenforcedTimes, type UnenforcedTime } from './gate/enforcement.ts';
 import { eventsIn, opposedBy, oppositionOf } from './events.ts';
 import { Findings } from './findings.ts';
 import { Observers } from './observers.ts';
@@ -31,6 +31,7 @@ import {
   type PasskeyTerm,
 } from './owners.ts';
 import { checkTeam, coversPlace } from './places.ts';
+import { isActElsewhere, isVoteElsewhere } from './other-scopes.ts';
 import type { Progress } from './progress.ts';
 import { recordingGaps } from './recording-gaps.ts';
 import { EXCEPTIONS, isUngoverned, newRow, timeText, type Exception, type Row } from './row.ts';
@@ -150,7 +151,7 @@ export class Report {
       .toReversed();
     for (const row of this.#spools.get(exception) ?? []) {
       while (others.length > 0 && (others.at(-1) as Row).time <= row.time) yield others.pop() as Row;
-      yield this.#withStored(row);
+      yield this.#withHandling(this.#withStored(row));
     }
     yield* others.toReversed();
   }
@@ -159,6 +160,18 @@ export class Report {
     if (row.namespace === '') return row;
     const team = ownerOf(this.decisions.configuration.policies.allAt(Date.parse(row.time)), row.cluster, row.namespace);
     return team === undefined ? row : { ...row, team };
+  }
+
+  /** Observers also find a governed write that a node let in during an outage, and then the vote on their finding settles it. */
+  #withHandling(row: Row): Row {
+    const isSettledBy = ({ effect, cluster, namespace, object, time }: Row): boolean =>
+      effect === HANDLED &&
+      cluster === row.cluster &&
+      namespace === row.namespace &&
+      object === row.object &&
+      Math.abs(Date.parse(time) - Date.parse(row.time)) <= MARGIN_MS;
+    const isGoverned = row.exception === 'no-quorum' && row.secondPerson === false;
+    return isGoverned && this.#others.some(isSettledBy) ? { ...row, effect: HANDLED } : row;
   }
 
   #withStored(row: Row): Row {
@@ -253,7 +266,8 @@ export class Report {
 
   async #addEvents(record: LoggedRecord, { timeMs, appVersion }: LoggedBlock['block']): Promise<void> {
     const { payload } = record.transaction;
-    this.#others.push(...eventsIn(record, timeMs, this.scope));
+    if (!isActElsewhere(this.scope, this.decisions.configuration, payload, timeMs))
+      this.#others.push(...eventsIn(record, timeMs, this.scope));
     this.#ends.add(record, timeMs);
     if (payload.kind === 'observation') {
       // Replicas are one observer, and any of them may report for it.
@@ -284,7 +298,9 @@ export class Report {
       overlapsPeriod(this.scope, Date.parse(time), Date.parse(until ?? time)),
     );
     const { committees } = this.decisions.configuration;
-    for (const { change, row } of votes)
+    for (const { change, row } of votes.filter(
+      (vote) => !isVoteElsewhere(this.scope, this.decisions.configuration, vote),
+    ))
       this.#others.push(change.type === 'step-in' ? committees.withRealEnd(row, change.team) : row);
     return votes.filter(({ change }) => change.type === 'amendment-put' && change.action === 'retract').length;
   }
@@ -297,7 +313,9 @@ export class Report {
     const openZones: string[] = [];
     const unrecorded = await recordingGaps(source, scope);
     const lost = await dataLosses(source, scope);
+    const findings = await this.#findings.rows(source, scope, decisions);
     const handled = new Set<string>();
+    const blind: Row[] = [];
     for (const [cluster, observers] of this.#observers) {
       const gaps = await openZoneGaps(source, scope, cluster, configuration);
       if (gaps !== undefined) openZones.push(cluster);
@@ -310,12 +328,12 @@ export class Report {
       const judged = (gaps ?? []).map((gap) => judgedGap(gap, evidence));
       for (const id of judged.flatMap((gap) => gap.handled)) handled.add(`${cluster} ${id}`);
       const outages = judged.map(({ covered }) => covered).filter((span) => span !== undefined);
-      this.#others.push(...observers.gaps(outages), ...judged.map(({ row }) => row));
-      this.#others.push(...absent.rows, ...(await openGates(source, scope, cluster)));
+      blind.push(...observers.gaps(outages), ...judged.map(({ row }) => row));
+      blind.push(...absent.rows, ...openGates(periods, scope, cluster, configuration));
       this.#problems.push(...absent.problems);
     }
-    this.#others.push(...unrecorded.rows);
-    for (const row of await this.#findings.rows(source, scope, decisions))
+    this.#others.push(...[...blind, ...unrecorded.rows].filter((row) => !isOfOtherCluster(row, configuration, scope)));
+    for (const row of findings)
       this.#others.push(handled.has(`${row.cluster} ${row.finding}`) ? { ...row, effect: HANDLED } : row);
     this.#others.push(...suspendedPolicies(configuration, scope));
     this.#others.push(...lost.rows);
@@ -327,9 +345,10 @@ export class Report {
     const [{ untilMs, asOfMs }, missing] = [this.scope, [...this.decisions.missing]];
     const named = `${missing.slice(0, 10).join(', ')}${missing.length > 10 ? ` and ${missing.length - 10} more` : ''}`;
     const { namespace, isNamespaceUnseen } = this.scope;
-    const isInPolicy = this.decisions.configuration.policies
-      .allAt(untilMs)
-      .some(({ spec }) => spec.match.some(({ namespaces }) => namespaces?.includes(namespace ?? '')));
+    const { policies } = this.decisions.configuration;
+    const isInPolicy = policies.names
+      .flatMap((name) => policies.of(name).filter(({ fromMs }) => fromMs <= untilMs))
+      .some(({ value }) => value?.spec.match.some(({ namespaces }) => namespaces?.includes(namespace ?? '')));
     const problems = [
       ...when(
         isNamespaceUnseen === true && !isInPolicy,

@@ -13,7 +13,7 @@ import { newRow, timeText, type Row } from './row.ts';
 import { coversCluster, isInPeriod, overlapsPeriod, type Selection } from './scope.ts';
 import { titledChange } from '../../../../src/codec/change-title.ts';
 
-/** The exceptions that one record shows, and that are not changes. They are about whole clusters, so `--namespace` hides none. */
+/** The exceptions that one record shows, and that are not changes. */
 export function eventsIn(
   { index: record, leaf, transaction: { payload } }: LoggedRecord,
   timeMs: number,

@@ -8,6 +8,7 @@ import type {
   FoundObject,
   FoundReason,
 } from '../../../../src/modules/findings/types.ts';
+import { FINDING_OBJECTS_MAX } from '../../../../src/schema/limits.ts';
 import { qualifiedResource } from '../../../../src/review/cluster/objects.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
 import {
@@ -17,8 +18,10 @@ import {
   type FoundWrite,
   type FoundWrites,
 } from '../history/approvals/bypasses.ts';
+import type { Configuration } from './configuration.ts';
 import type { Decisions } from './decisions.ts';
-import { coversPlace } from './places.ts';
+import { isOfOtherCluster } from './gate/enforcement.ts';
+import { reachesScope } from './places.ts';
 import { newRow, timeText, UNKNOWN_AUTHOR, type Row } from './row.ts';
 import { coversCluster, isInPeriod, overlapsPeriod, type Scope } from './scope.ts';
 import type { Source } from './source/source.ts';
@@ -34,6 +37,8 @@ const REASONS: Readonly<Record<FoundReason, string>> = {
   impersonated: "written under another's name",
 };
 const OPEN_GATE: readonly FindingKind[] = ['webhook', 'canary'];
+/** These are about the objects that they name. Any other kind puts the gate or the store of the whole cluster in doubt. */
+const OF_OBJECTS: readonly FindingKind[] = ['unattributed', 'failed-open', 'impersonation'];
 /** What a repair during an outage looks like. */
 const OF_REPAIRS: readonly FoundReason[] = ['no-record', 'other-content', 'deleted', 'failed-open'];
 /** The row of a finding names so many objects. Each has a row of its own. */
@@ -60,9 +65,12 @@ const writeKey = (write: FoundObject): string =>
 export class Findings {
   /** By finding and write: what the reports in the log name. The state keeps only the first writes, and also has those of later reports. */
   readonly #reported = new Map<string, Map<string, FoundWrite>>();
+  /** By finding: how many objects each report in the log counts. The state has only the latest, which may be later than the period. */
+  readonly #counts = new Map<string, { readonly objectCount: number; readonly reportedMs: number }[]>();
 
-  add({ cluster, finding, subject, episode, objects }: FindingPayload, reportedMs: number): void {
+  add({ cluster, finding, subject, episode, objects, objectCount }: FindingPayload, reportedMs: number): void {
     const key = episodeKey(cluster, finding, subject, episode);
+    this.#counts.getOrInsert(key, []).push({ objectCount, reportedMs });
     const writes = this.#reported.get(key) ?? new Map<string, FoundWrite>();
     this.#reported.set(key, writes);
     for (const { content: _content, ...object } of objects) {
@@ -79,8 +87,33 @@ export class Findings {
     return writesOf(finding, knownMs, this.#reported.get(episodeKey(cluster, kind, subject, episode)));
   }
 
+  /** False only if, at the end of the period, all its objects were known by name, and none of them reaches the scope. */
+  mayReach(finding: Finding, scope: Scope, configuration: Configuration): boolean {
+    const reaches = (write: FoundWrite): boolean =>
+      reachesScope(scope, configuration, { ...write, cluster: finding.cluster }, write.reportedMs);
+    return this.#allWritesOf(finding, scope)?.some(reaches) ?? true;
+  }
+
+  /** As of the end of the period. Undefined if the finding is about more than the objects that it names. */
+  #allWritesOf(finding: Finding, { sinceMs, untilMs, head }: Scope): readonly FoundWrite[] | undefined {
+    const { cluster, kind, subject, episode, openedMs } = finding;
+    const isKnown = ({ reportedMs }: { readonly reportedMs: number }): boolean =>
+      reportedMs <= Math.min(untilMs, head.header.timeMs);
+    const writes = this.writesOf(finding, Infinity).filter(isKnown);
+    const counts = this.#counts.get(episodeKey(cluster, kind, subject, episode))?.filter(isKnown) ?? [];
+    const mayLackNames =
+      writes.length === 0 ||
+      counts.some(({ objectCount }) => objectCount > writes.length) ||
+      // The state lists only so many, and the reports from before the period were not read.
+      (writes.length >= FINDING_OBJECTS_MAX && openedMs < sinceMs);
+    return OF_OBJECTS.includes(kind) && !mayLackNames ? writes : undefined;
+  }
+
   async rows(source: Source, scope: Scope, decisions: Decisions): Promise<readonly Row[]> {
     const headMs = scope.head.header.timeMs;
+    const { configuration } = decisions;
+    const reaches = (write: FoundWrite, { cluster }: Finding): boolean =>
+      reachesScope(scope, configuration, { ...write, cluster }, write.reportedMs);
     const rows: Row[] = [];
     const found: FoundWrites[] = [];
     for (const finding of decisions.findings) {
@@ -97,10 +130,19 @@ export class Findings {
       const writes = this.writesOf(finding, knownMs);
       found.push({ finding, writes });
       const unresolved = (closedMs ?? Infinity) > Math.min(scope.untilMs, knownMs);
-      if (isListed) rows.push({ ...findingRow(decisions, finding, knownMs, writes), unresolved });
+      if (!isListed || !this.mayReach(finding, scope, configuration)) continue;
+      const named = writes.filter((write) => scope.team === null || reaches(write, finding));
+      const carriedOver = openedMs < scope.sinceMs && this.#allWritesOf(finding, scope) !== undefined;
+      const row = {
+        ...findingRow(decisions, finding, knownMs, named),
+        unresolved,
+        ...(carriedOver && { carriedOver }),
+      };
+      if (writes.some((write) => reaches(write, finding)) || !isOfOtherCluster(row, configuration, scope))
+        rows.push(row);
     }
-    const isMeant = ({ namespace, reportedMs }: FoundWrite, { cluster }: Finding): boolean =>
-      isInPeriod(scope, reportedMs) && coversPlace(scope, decisions.configuration, { cluster, namespace }, reportedMs);
+    const isMeant = (write: FoundWrite, finding: Finding): boolean =>
+      isInPeriod(scope, write.reportedMs) && reaches(write, finding);
     for (const bypass of bypassesIn(found, isMeant)) {
       const unresolved = (bypass.finding.closedMs ?? Infinity) > Math.min(scope.untilMs, headMs);
       rows.push({ ...bypassRow(decisions, bypass, headMs), unresolved });

@@ -2,10 +2,11 @@
 import { usageError } from '../../../../src/errors/usage-error.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import { wholeNamespaces } from '../../../../src/governance/teams/owners.ts';
+import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { Configuration } from './configuration.ts';
 import { coversCluster, type Scope } from './scope.ts';
 
-export interface Place {
+interface Place {
   readonly cluster: string;
   readonly namespace: string;
 }
@@ -28,6 +29,18 @@ export function namespacesAt(
 
 export const coversPlace = (scope: Scope, configuration: Configuration, place: Place, timeMs: number): boolean =>
   namespacesAt(scope, configuration, place.cluster, timeMs)?.includes(place.namespace) ?? true;
+
+/** An object without a namespace, such as a mutating webhook, a ClusterRoleBinding or a PersistentVolume, is a way into every namespace. */
+export function reachesScope(
+  scope: Scope,
+  configuration: Configuration,
+  { cluster, namespace, group, resource, name }: Place & Pick<ChangeAttributes, 'group' | 'resource' | 'name'>,
+  timeMs: number,
+): boolean {
+  const place = { cluster, namespace: group === '' && resource === 'namespaces' ? name : namespace };
+  if (place.namespace === '') return namespacesAt(scope, configuration, cluster, timeMs)?.length !== 0;
+  return coversPlace(scope, configuration, place, timeMs);
+}
 
 /** The start of the period, and each time in it at which a vote took effect. */
 export function turnsOf(

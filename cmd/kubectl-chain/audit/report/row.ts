@@ -91,6 +91,8 @@ export interface Row {
     /** The resourceVersions that observers found. */
     readonly versions: readonly string[];
   };
+  /** Only of a finding from before the period that names all its objects. Each of those has a row in the period in which it was found. */
+  readonly carriedOver?: true;
   /** Of a gap, and of the findings and unobserved times that a harmless one explains. */
   readonly effect?: GapEffect;
   /** Position in a record with several entries. */

@@ -1,8 +1,9 @@
 import { when } from '../../../../src/review/configuration/change-review.ts';
+import { countsAgainst } from './colour.ts';
 import type { UnenforcedTime } from './gate/enforcement.ts';
 import { Occurrences, type Occurrence } from './occurrences.ts';
 import { periodWords } from './period-words.ts';
-import { UNGUARDED, type Row } from './row.ts';
+import type { Row } from './row.ts';
 import { scopeWords, type Scope } from './scope.ts';
 
 /** The answer to the auditor, for the terminal, the page, JSON and an export alike. It contains no text of users. */
@@ -24,15 +25,6 @@ interface Period {
 const BASIS =
   'For outages, this verdict relies on the nodes having checked the gate beforehand and the objects afterwards. If somebody who may bypass or edit the gate ran an exec, or undid a change before that check, it would not show.';
 const LACKS = 'During an outage, writes that need no votes may have gone through without a record or a warning.';
-
-/** Whether this exception keeps a report from being green although it is settled: the gate or a policy did not hold, or it reaches beyond the period. */
-function isCaveat({ exception, time, until, effect }: Row, period: Period): boolean {
-  if (exception === null || effect?.harmless === true) return false;
-  const isBeyond = time < period.since || until === null || (until ?? time) > period.until;
-  return UNGUARDED.includes(exception) || exception === 'warned' || isBeyond;
-}
-
-export const countsAgainst = (row: Row, period: Period): boolean => row.unresolved || isCaveat(row, period);
 
 export function verdictOf(rows: Iterable<Row>, period: Period, scope: Scope): Verdict {
   const [against, doubts] = [new Occurrences(), new Set<string>()];

@@ -43,6 +43,8 @@ const UNTIL_0_6 = {
   /** The 21st cell is "Second person". */
   csvSecondPerson: /^((?:(?:"(?:[^"]|"")*"|[^",]*),){20})no,/,
 };
+/** Until 0.6.0, `-n` kept such a row without a namespace if it was about another one, and hid it if it was a cluster-scoped change. */
+const SCOPED_CSV_LINE = /^(?:break-glass|ticket|no-quorum|finding|warned|gate-open|gap|unobserved),(?:[^,]*,){3},/;
 /** Until 0.6.0, a report had other words for a change of the configuration. These match a row up to the end of its object. */
 const TITLED = {
   csv: /^((?:[^",]*,){3},,(?:CONFIGURE|REJECT|WITHDRAW|LAPSE),)(?:"(?:[^"]|"")*"|[^",]*)/,
@@ -77,11 +79,15 @@ export async function earlierFormatOf(
     createReadStream(file, { encoding: 'utf8', end: BEGINNING_BYTES }),
   ).catch(() => []);
   const beginning = chunks.join('');
+  const orInScope =
+    (isExplained: EarlierFormat['mayHaveWritten']): EarlierFormat['mayHaveWritten'] =>
+    (...lines) =>
+      (report.scope.namespace !== null && lines.some((line) => SCOPED_CSV_LINE.test(line))) || isExplained(...lines);
   if (UNTIL_0_5.csvHeader.test(beginning))
-    return { ...UNTIL_0_5, mayHaveWritten: apartFromTitle(wasWrittenDifferently) };
+    return { ...UNTIL_0_5, mayHaveWritten: orInScope(apartFromTitle(wasWrittenDifferently)) };
   const hasOlderGap = Iterator.from(report.rows()).some(({ effect }) => effect?.why === NO_SEARCH_FOR_DELETIONS);
   if (UNTIL_0_6.csvHeader.test(beginning))
-    return { ...UNTIL_0_6, mayHaveWritten: hasOlderGap ? () => true : apartFromTitle(countedPipeline) };
+    return { ...UNTIL_0_6, mayHaveWritten: hasOlderGap ? () => true : orInScope(apartFromTitle(countedPipeline)) };
   // A table without headers does not show which release wrote it.
   return isBareTable ? { release: UNTIL_0_6.release, mayHaveWritten: isEarlierTableRow } : undefined;
 }

@@ -270,24 +270,13 @@ describe('no page is green, and no verdict without exceptions,', () => {
     await expectClean(audited, flags, true);
   });
 
-  test('while an earlier access is open', async () => {
-    const audited = Audited.found();
-    const access = grantAccess(audited.chain, { ...GRANT, forMs: 4 * HOUR_MS });
-    audited.later(2 * HOUR_MS);
-    await expectClean(audited, during(audited), false);
-    closeAccess(audited.chain, access);
-    await expectClean(audited, during(audited), true);
-  });
-
   test('while an earlier break-glass waits for its ratification', async () => {
     const audited = Audited.found();
     const proposal = audited.breakGlass('INC-1');
     audited.later(DAY_MS);
-    await expectClean(
-      audited,
-      during(audited, () => ['beta', 'gamma'].map((org) => audited.chain.vote(org, proposal))),
-      false,
-    );
+    await expectClean(audited, during(audited), false);
+    const ratifying = during(audited, () => ['beta', 'gamma'].map((org) => audited.chain.vote(org, proposal)));
+    expect((await audited.report(...ratifying)).summary).toMatchObject({ incidents: 1, verdict: { level: 'green' } });
     await expectClean(audited, during(audited), true);
   });
 
@@ -318,6 +307,18 @@ describe('no page is green, and no verdict without exceptions,', () => {
       reason: having('- 1 period without proof of monitoring'),
     });
   });
+});
+
+test('an earlier access is an exception until it is closed, but it had its votes and leaves the report green', async () => {
+  const audited = Audited.found();
+  const access = grantAccess(audited.chain, { ...GRANT, forMs: 4 * HOUR_MS });
+  audited.later(2 * HOUR_MS);
+  expect((await offline(audited, during(audited))).account).toMatchObject({
+    exceptions: { access: 1 },
+    verdict: { level: 'green' },
+  });
+  closeAccess(audited.chain, access);
+  await expectClean(audited, during(audited), true);
 });
 
 describe('an outage in which the member on call may repair', () => {

@@ -82,6 +82,19 @@ test('the report of a team has the changes in its namespaces from the time when 
   expect((await run('--team=pay', '-n=shop')).err).toContain('did not own the namespace shop');
 });
 
+test("the report of a team leaves out the votes and brakes of another team, but not the committee's", async () => {
+  const { audited, chain, decide, handOver } = governed(FOUNDERS);
+  handOver();
+  decide(teamOfAlpha(chain, 'shop', 'ann', 'bob'), owned(chain, 'shop'));
+  const plan = { type: 'brake-plan', clusters: ['*'], match: [{ namespaces: ['shop'] }], reason: 'the sale' } as const;
+  decide({ ...plan, fromMs: chain.nowMs, untilMs: chain.nowMs + HOUR_MS });
+  const objectsOf = async (team: string): Promise<string> =>
+    (await audited.report(`--team=${team}`)).rows.map(({ object }) => object).join('\n');
+  expect(await objectsOf('pay')).toContain('cluster-wide');
+  expect(await objectsOf('pay')).not.toMatch(/shop|brake/);
+  expect(await objectsOf('shop')).toContain('planned brake');
+});
+
 test('the committee of the genesis is followed as members join and leave, and a new seat is an exception', async () => {
   const { audited, chain, decide } = governed(FOUNDERS);
   decide(committee(chain, ...FOUNDERS, 'ian', 'joy'));

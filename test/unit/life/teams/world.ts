@@ -1,7 +1,7 @@
 /** Plays the acts of a company with teams on the state machine. */
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { CLUSTER } from '../../state-machine/test-chain.ts';
+import { CLUSTER, type TestChain } from '../../state-machine/test-chain.ts';
 import { GRANT } from '../../modules/access/grants.ts';
 import { ALPHA, decideBy, newestProposal } from '../../modules/committee/company.ts';
 import { directoryKey, sync, thaw } from '../../modules/committee/directory.ts';
@@ -26,10 +26,12 @@ const toggled = (people: readonly string[], person: string): readonly string[] =
   people.includes(person) ? people.filter((one) => one !== person) : [...people, person];
 
 export class World {
-  readonly #chain = twoTeams();
-  readonly #night = onCall(this.#chain);
+  readonly #chain: TestChain;
+  readonly #night: ReturnType<typeof onCall>;
 
-  constructor() {
+  constructor(chain = twoTeams()) {
+    this.#chain = chain;
+    this.#night = onCall(chain);
     decideBy(
       this.#chain,
       FOUNDERS,

@@ -9,6 +9,7 @@ import type { Brake } from '../../../../../src/modules/emergency/types.ts';
 import { scopeText } from '../../../../../src/review/cluster/scope.ts';
 import { when } from '../../../../../src/review/configuration/change-review.ts';
 import type { Configuration } from '../configuration.ts';
+import { isOfOtherTeams } from '../other-scopes.ts';
 import { BASIS_TEXT, newRow, referenceOf, timeText, type Row } from '../row.ts';
 import { overlapsPeriod, type Scope } from '../scope.ts';
 import { engagedPeriods, plannedPeriods, type PlannedPeriod } from './periods.ts';
@@ -33,10 +34,11 @@ export class Brakes {
   /** By the record of a change, until its row is made. */
   readonly #during = new Map<number, readonly Held[]>();
 
-  constructor(scope: Scope, { changes }: Configuration) {
+  constructor(scope: Scope, configuration: Configuration) {
+    const { changes } = configuration;
     this.#scope = scope;
     this.#votes = changes;
-    this.#planned = plannedPeriods(changes);
+    this.#planned = plannedPeriods(changes).filter((brake) => !isOfOtherTeams(scope, configuration, brake, brake));
     this.#held = this.#planned.map((brake) => {
       return { ...brake, name: `brake/${brake.id}`, named: [], count: 0 };
     });

@@ -81,7 +81,10 @@ export function judgedGap(gap: Row, evidence: GapEvidence): JudgedGap {
 
   const knownMs = Math.min(scope.untilMs, scope.head.header.timeMs);
   const reported: Span = [sinceMs, comparedMs + LATE_REPORT_MS];
-  const findings = decisions.findings.filter((one) => one.cluster === cluster && one.openedMs <= knownMs);
+  const findings = decisions.findings.filter(
+    (one) =>
+      one.cluster === cluster && one.openedMs <= knownMs && reports.mayReach(one, scope, decisions.configuration),
+  );
   const ofGate = findings.find(
     (one) =>
       OF_GATE.includes(one.kind) && overlap([findingBeganMs(one), one.closedMs ?? Infinity], [sinceMs, comparedMs]),
@@ -127,7 +130,7 @@ function whyHarmless(found: readonly Finding[], { zones, reachesRecovery }: Prot
   const open = [...when(repairers !== '', `repairs by ${repairers}`), ...when(reachesRecovery, 'the recovery set')];
   return [
     `the gate stayed closed for what the policies govern here${open.length === 0 ? '' : `, except for ${open.join(' and ')}`}`,
-    `observers then compared the governed objects of every kind that the API server served, looked for deleted ones, and found ${names.length === 0 ? 'no difference' : `only ${names.join(', and ')}`}`,
+    `the governed objects of every kind that the API server served were then compared with the log; that comparison also looked for deleted ones, and found ${names.length === 0 ? 'no difference' : `only ${names.join(', and ')}`}`,
     ...when(open.length > 0, 'such a change that left no trace in an object cannot be ruled out'),
   ].join('; ');
 }

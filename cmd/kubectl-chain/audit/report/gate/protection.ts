@@ -5,8 +5,9 @@ import { recoveryNamespaces, recoveryReach, requiredScope } from '../../../../..
 import type { ScopePeriod } from '../../../../../src/modules/findings/types.ts';
 import type { GateScope, Zone } from '../../../../../src/types/zone.ts';
 import type { Configuration } from '../configuration.ts';
+import { namespacesAt } from '../places.ts';
 import type { Scope } from '../scope.ts';
-import { concerns } from './enforcement.ts';
+import { concerns, protects } from './enforcement.ts';
 import type { Span } from './span.ts';
 
 /** Observers need a moment after a vote to confirm a gate that was widened before it. */
@@ -35,23 +36,27 @@ export function protectionIn(
   const turnsMs = [...votesMs, ...periods.map((period) => period.sinceMs)].filter((ms) => ms > sinceMs && ms < untilMs);
   const steps = [sinceMs, ...turnsMs].flatMap((atMs) => {
     const record = configuration.clusters.at(cluster, atMs);
+    const here = { ...scope, cluster };
     const policies = configuration.policies
       .allAt(atMs)
-      .filter((one) => isEnforcedIn(one.spec, cluster) && concerns(one, configuration, { ...scope, cluster }, atMs));
-    if (record === undefined || policies.length === 0) return [];
+      .filter((one) => isEnforcedIn(one.spec, cluster) && protects(one, configuration, here, atMs));
+    if (record === undefined || !policies.some((one) => concerns(one, configuration, here, atMs))) return [];
+    const namespaces = namespacesAt(scope, configuration, cluster, atMs) ?? [null];
     const required = requiredScope({ ...record, failClosed: 'governed' }, policies);
     const next = periods.find((period) => period.sinceMs >= atMs);
     const voteMs = votesMs.findLast((ms) => ms <= atMs) ?? -Infinity;
     const isPrompt = next?.isInstalled === true && next.sinceMs <= voteMs + CONFIRMATION_MS;
     const confirmed = isPrompt ? next : periods.findLast((period) => period.isInstalled && period.sinceMs <= atMs);
     const reachesRecovery =
-      (scope.namespace === null || recoveryNamespaces(record).includes(scope.namespace)) &&
+      namespaces.some((one) => one === null || recoveryNamespaces(record).includes(one)) &&
       policies.some(({ spec }) => recoveryReach(record, spec).open.length > 0);
-    return [{ required, installed: confirmed?.scope, reachesRecovery }];
+    const installed = confirmed?.scope;
+    const isCovered = installed !== undefined && namespaces.every((one) => covers(installed, required, one));
+    return [{ installed, isCovered, reachesRecovery }];
   });
   return {
     isGoverned: steps.length > 0,
-    isCovered: steps.every(({ installed, required }) => installed && covers(installed, required, scope.namespace)),
+    isCovered: steps.every((step) => step.isCovered),
     reachesRecovery: steps.some((step) => step.reachesRecovery),
     zones: steps.flatMap(({ installed }) => installed?.zone ?? []),
   };

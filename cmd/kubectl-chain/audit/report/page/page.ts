@@ -8,7 +8,7 @@ import { periodWords } from '../period-words.ts';
 import { numberText } from '../progress.ts';
 import { approverText, BASIS_TEXT, ratificationText, referenceOf, shortTime, type Row } from '../row.ts';
 import { flagsOf, scopeWords } from '../scope.ts';
-import { countsAgainst } from '../verdict.ts';
+import { countsAgainst } from '../colour.ts';
 import { answerSection } from './answer.ts';
 import { Groups, groupsOf, linkTo } from './groups.ts';
 import { dataLine, headerRow } from './markup.ts';
