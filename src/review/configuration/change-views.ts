@@ -38,7 +38,11 @@ import { reviewBrakeEnd, reviewBrakePlan } from './emergencies/review-planned-br
 import type { Sources } from '../sources.ts';
 import { configNaming, configSentence, UNREADABLE_CHANGE } from '../../client/config-title.ts';
 import { withoutOrg, type Staffed } from '../../client/sentences/naming.ts';
-import { organisations } from '../chain/state-documents.ts';
+import type { Organisation } from '../../types/chain.ts';
+import { readStaff } from '../chain/staff.ts';
+import { clusterRecords, organisations } from '../chain/state-documents.ts';
+import { netEffects } from './net-effect/net-effect.ts';
+import { CLUSTER_WIDE } from './policies/cluster-wide.ts';
 
 /** Undefined if it cannot be decoded. `all`: the changes of the same proposal. */
 type ChangeView<C> = (
@@ -96,7 +100,6 @@ export async function reviewConfig(
   proposal?: Proposal,
 ): Promise<readonly ChangeReview[]> {
   const context = new ReviewContext(sources, proposal);
-  const reviews: ChangeReview[] = [];
   // A later version may have added a kind or a field, which must not be dropped.
   const readable = changes.filter((change) => configChangeSchema.safeParse(change).success);
   const separating = context.isPending ? await separatingChange(sources, readable) : undefined;
@@ -107,17 +110,40 @@ export async function reviewConfig(
     ? []
     : orgs.map(({ name, members }) => ({ name, members: [...members, ...joining] }));
   const summary = readable.length === changes.length ? await reviewPeople(context, changes) : undefined;
-  if (summary !== undefined) reviews.push(withPlainNames(summary.review, company));
+  const described = new Map<ConfigChange, PartialReview | undefined>();
   for (const change of missingIn(summary?.covered ?? [], changes)) {
     const view = CHANGE_VIEWS[change.type] as ChangeView<ConfigChange>;
-    const described = readable.includes(change) ? await view(context, change, changes) : undefined;
+    described.set(change, readable.includes(change) ? await view(context, change, changes) : undefined);
+  }
+  const effects = await effectsOf(context, orgs, changes);
+  const reviews: ChangeReview[] = [];
+  if (summary !== undefined) {
+    const net = summary.covered.flatMap((change) => effects.get(change)?.weakenings ?? []);
+    reviews.push(withPlainNames({ ...summary.review, weakenings: [...net, ...summary.review.weakenings] }, company));
+  }
+  for (const [change, own] of described) {
     const remarks = change === separating ? await separationRemarks(sources) : {};
-    const { known, ...parts } = withRemarks(described ?? undecoded(change), remarks);
-    const title = described === undefined ? UNREADABLE_CHANGE : configSentence(change, naming, known);
+    const whole = own ?? undecoded(change);
+    const { known, ...parts } = { ...whole, ...[whole, remarks].reduce(withRemarks, effects.get(change) ?? {}) };
+    const title = own === undefined ? UNREADABLE_CHANGE : configSentence(change, naming, known);
     const review = { title, weakenings: [], warnings: [], unchecked: [], notes: [], diff: [], records: [], ...parts };
     reviews.push(ABOUT_PEOPLE.test(change.type) ? withPlainNames(review, company) : review);
   }
   return reviews;
+}
+
+/** Once a proposal has ended, today's teams and policies say nothing about its effect. Only `cluster-wide` is assumed to have been there. */
+async function effectsOf(
+  { sources, steps, isPending }: ReviewContext,
+  orgs: readonly Organisation[],
+  changes: readonly ConfigChange[],
+): Promise<ReadonlyMap<ConfigChange, PartialReview>> {
+  if (steps.length === 0) return new Map();
+  const inOrder = steps.toSorted((a, b) => changes.indexOf(a.change) - changes.indexOf(b.change));
+  const { teams, policies } = await readStaff(sources);
+  if (isPending) return netEffects({ orgs, teams, policies, clusters: await clusterRecords(sources.reader) }, inOrder);
+  const lasting = policies.filter(({ name }) => name === CLUSTER_WIDE);
+  return netEffects({ orgs, teams: [], policies: lasting, clusters: [], isOutdated: true }, inOrder);
 }
 
 /** The remarks on these kinds name no Kubernetes objects, which could be taken for people. */

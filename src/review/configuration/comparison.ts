@@ -23,7 +23,7 @@ interface Comparison<T> {
   readonly candidates: () => AsyncIterable<T>;
   /** The document in the form for people. */
   readonly shown?: (document: T) => unknown;
-  readonly effects: (before: T | undefined) => Pick<PartialReview, 'weakenings' | 'warnings' | 'notes'>;
+  readonly effects?: (before: T | undefined) => Pick<PartialReview, 'weakenings' | 'warnings' | 'notes'>;
 }
 
 export const versionOf = (document: Versioned): Hash => versionHash(nativeBackend.sha256, document);
@@ -40,7 +40,8 @@ export async function compare<T>(
   const hashOf = (document: T | undefined): Hash | null => (document === undefined ? null : hash(document));
   const yaml = (document: T | undefined): unknown => (document === undefined ? undefined : shown(document));
   const against = (before: T | undefined, stale: readonly string[]): PartialReview => {
-    const { weakenings = [], warnings = [], notes = [] } = comparison.effects(before);
+    context.steps.push({ change, before, after });
+    const { weakenings = [], warnings = [], notes = [] } = comparison.effects?.(before) ?? {};
     const same = when(hashOf(before) === hashOf(after), 'this changes nothing');
     return {
       warnings: [...stale, ...warnings],

@@ -7,6 +7,7 @@ import type { ConfigChange } from '../../types/config-change.ts';
 import { readDocument } from '../chain/state-documents.ts';
 import { orUndefined } from '../../errors/or-undefined.ts';
 import type { StateKey } from '../../types/brand.ts';
+import type { Step } from './net-effect/vote.ts';
 import type { Sources } from '../sources.ts';
 
 /** A node answers for 500 records a second, so a search ends after this many. */
@@ -18,6 +19,8 @@ export class ReviewContext {
   readonly sources: Sources;
   /** What earlier changes of the same proposal made of their subjects: they are executed in order. */
   readonly changed = new Map<string, unknown>();
+  /** The changes whose documents are known, in their order. Their weakenings are judged together. */
+  readonly steps: Step[] = [];
   /** Exempt users of whom the review has said who can act as them. */
   readonly describedUsers = new Set<string>();
   /** Undefined while it is not proposed yet. */

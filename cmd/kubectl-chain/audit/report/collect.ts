@@ -6,6 +6,7 @@ import { INCIDENT_MS_MAX } from '../../../../src/schema/limits.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { version } from '../../../../src/version.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
+import { accessReview, type AccessReview } from './access-review/access-review.ts';
 import { absentGates } from './gate/absent-gates.ts';
 import type { Change } from './admissions.ts';
 import { Changes } from './changes.ts';
@@ -80,6 +81,7 @@ export interface Summary extends Counts {
   readonly owners: readonly OwnerTerm[];
   /** Empty if no policy allowed passkeys in the period. */
   readonly passkeys: readonly PasskeyTerm[];
+  readonly access: AccessReview;
   /** Null unless the report is limited to the namespaces of a team. */
   readonly team: string | null;
 }
@@ -252,6 +254,7 @@ export class Report {
       committees: committeeTerms(configuration, scope),
       owners: ownerTerms(configuration, scope),
       passkeys: passkeyTerms(configuration, scope),
+      access: await accessReview(source, scope, configuration),
       team: scope.team,
     };
   }

@@ -3,8 +3,8 @@ import { timeOf } from '../../../../src/client/time-text.ts';
 import { allOf } from '../../../../src/codec/english.ts';
 import { AUTHOR, idOf, membersNamed, rosterAtApproval } from '../../../../src/governance/teams/roster.ts';
 import type { Proposal, Vote } from '../../../../src/modules/proposals/types.ts';
-import { missingIn, when, type ChangeOf } from '../../../../src/review/configuration/change-review.ts';
-import type { Member, Team } from '../../../../src/types/chain.ts';
+import { when, type ChangeOf } from '../../../../src/review/configuration/change-review.ts';
+import type { Team } from '../../../../src/types/chain.ts';
 import { timeText, type Row } from './row.ts';
 import { Versions } from './versions.ts';
 
@@ -17,33 +17,6 @@ export class Committees {
 
   constructor(teams: Versions<Team>) {
     this.#teams = teams;
-  }
-
-  /** The first committee takes votes away and gives none, because every voter was in it until then. */
-  put({ org, members }: ChangeOf<'committee-put'>, timeMs: number) {
-    const before = this.seats.put(org, timeMs, members);
-    const had = before ?? members;
-    return {
-      weakenings: missingIn(had, members).map((name) => `${org}/${name} joins the committee`),
-      notes: [
-        ...when(before === undefined, `from now on, only ${allOf(members)} of ${org} vote on the configuration`),
-        ...missingIn(members, had).map((name) => `${org}/${name} leaves the committee`),
-      ],
-    };
-  }
-
-  /** On a chain that has a committee, an organisation begins with its first voters as its own. */
-  join(org: string, members: readonly Member[], timeMs: number): void {
-    const voters = members.filter(({ roles }) => roles.includes('member')).map(({ name }) => name);
-    if (this.seats.allAt(timeMs).length > 0) this.seats.put(org, timeMs, voters.sort());
-  }
-
-  /** For a member who is removed, or loses the right to vote. Returns a note if that costs a seat. */
-  leave(org: string, name: string, timeMs: number): readonly string[] {
-    const before = this.seats.at(org, timeMs) ?? [];
-    if (!before.includes(name)) return [];
-    this.seats.put(org, timeMs, missingIn([name], before));
-    return [`${org}/${name} leaves the committee`];
   }
 
   stepIn({ team, forMs }: ChangeOf<'step-in'>, timeMs: number, proposal: number): readonly string[] {

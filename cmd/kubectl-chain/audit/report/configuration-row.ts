@@ -8,6 +8,8 @@ import { agreedBy, newRow, type Row } from './row.ts';
 
 export interface Effect {
   readonly weakenings?: readonly string[];
+  /** What voters were warned of, such as a replaced key. It is no exception. */
+  readonly warnings?: readonly string[];
   readonly notes?: readonly string[];
   readonly diff?: readonly string[];
 }
@@ -31,7 +33,7 @@ function asAskedByInviter(proposal: Proposal, change: ConfigChange): Proposal {
 }
 
 export function rowOf(proposal: Proposal, change: ConfigChange, effect: Effect, voters: Voters): Row {
-  const { weakenings = [], notes = [], diff = [] } = effect;
+  const { weakenings = [], warnings = [], notes = [], diff = [] } = effect;
   const eyes = fourEyesOf(asAskedByInviter(proposal, change), voters);
   const own = eyes.selfApprovals;
   const exception = weakenings.length > 0 ? 'weakened' : own.length > 0 ? 'self-approved' : null;
@@ -48,7 +50,7 @@ export function rowOf(proposal: Proposal, change: ConfigChange, effect: Effect, 
     ...(proposal.source && { source: proposal.source }),
     ...endOf(change, inForceMs(proposal)),
     ...(change.type === 'step-in' && change.forMs > 0 && { exception: 'step-in', team: change.team }),
-    notes: [...weakenings, ...own, ...notes],
+    notes: [...weakenings, ...own, ...warnings, ...notes],
     diff,
   });
 }

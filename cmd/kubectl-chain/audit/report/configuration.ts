@@ -4,13 +4,11 @@ import { timeOf } from '../../../../src/client/time-text.ts';
 import { versionActivatedBy } from '../../../../src/client/upgrade-marks.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import type { Person } from '../../../../src/governance/author.ts';
-import { isPage } from '../../../../src/governance/members/passkeys.ts';
 import { parseExemptions } from '../../../../src/governance/policy-parse.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { policyDigest } from '../../../../src/ledger/version-hash.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
-import { organisationsOf } from '../../../../src/governance/replicas.ts';
 import type { Amendment } from '../../../../src/modules/amendments/types.ts';
 import { adopts } from '../../../../src/modules/baselines/adoption.ts';
 import { votedCluster } from '../../../../src/modules/committee/clusters.ts';
@@ -30,33 +28,27 @@ import type {
   Validator,
 } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import type { PasskeyLink } from '../../../../src/types/passkey.ts';
 import { FINDING_OBJECTS_MAX } from '../../../../src/schema/limits.ts';
 import { objectKeyOf } from '../history/approvals/bypasses.ts';
 import { ERASURE_WEAKENINGS } from '../../../../src/review/configuration/others/review-erasure.ts';
-import {
-  userBindingWeakenings,
-  clusterWeakenings,
-} from '../../../../src/review/configuration/clusters/review-cluster.ts';
 import { thawEffect } from '../../../../src/review/configuration/committee/review-thaw.ts';
-import { memberEffects } from '../../../../src/review/configuration/committee/review-member.ts';
+import { staffAfter } from '../../../../src/review/configuration/committee/staff.ts';
+import { netEffects } from '../../../../src/review/configuration/net-effect/net-effect.ts';
+import { memberIdOf, type Setting, type Step } from '../../../../src/review/configuration/net-effect/vote.ts';
 import { replicaNotes } from '../../../../src/review/configuration/committee/review-replicas.ts';
 import {
   joinWeakenings,
   removalWeakenings,
   replacementWeakenings,
 } from '../../../../src/review/configuration/committee/review-validator.ts';
-import { when, yamlDiff, type ChangeOf } from '../../../../src/review/configuration/change-review.ts';
+import { when, withRemarks, yamlDiff, type ChangeOf } from '../../../../src/review/configuration/change-review.ts';
 import { versionOf } from '../../../../src/review/configuration/comparison.ts';
 import { reviewTickets } from '../../../../src/review/configuration/emergencies/review-emergency.ts';
 import { EFFECTS_OF_MOVE } from '../../../../src/review/configuration/others/review-engine.ts';
-import { exemptionWeakenings } from '../../../../src/review/configuration/policies/review-exemption.ts';
 import { acceptedFacts, findingWeakenings } from '../../../../src/review/ratification/review-finding.ts';
 import { hookWeakenings } from '../../../../src/review/configuration/clusters/review-hook.ts';
 import { tariffWeakenings } from '../../../../src/review/configuration/others/review-tariff.ts';
-import { configPolicyWeakenings, paramsWeakenings } from '../../../../src/review/configuration/others/review-params.ts';
-import { anyCompanyLines, placedDeployers } from '../../../../src/review/coverage/deployers.ts';
-import { canonical, policyChangeWeakenings } from '../../../../src/review/configuration/policies/review-policy.ts';
+import { canonical } from '../../../../src/review/configuration/policies/review-policy.ts';
 import { reviewStore } from '../../../../src/review/configuration/others/review-store.ts';
 import { inForceMs, type Voters } from '../history/approvals/approvers.ts';
 import { Committees } from './committees.ts';
@@ -64,7 +56,7 @@ import { rowOf, type Effect } from './configuration-row.ts';
 import { timeText, type Row } from './row.ts';
 import { Versions } from './versions.ts';
 import { grantText } from '../../../../src/review/configuration/emergencies/review-access.ts';
-import { teamAfter, teamEffects } from '../../../../src/review/configuration/committee/review-team.ts';
+import { teamAfter } from '../../../../src/review/configuration/committee/review-team.ts';
 import {
   brakeEndWeakening,
   stoppedText,
@@ -82,11 +74,47 @@ export interface VotedPolicy extends Policy, Voted {
   readonly origin: Voted;
 }
 
-/** For what voters must weigh, but leaves the rules as strict as they were. */
-const asNotes = ({ weakenings = [], notes = [], ...effect }: Effect): Effect => ({
-  ...effect,
-  notes: [...weakenings, ...notes],
-});
+/** What the genesis or a vote has put into force. It shares all that stays the same with the one before it. */
+export interface Era extends Setting {
+  readonly fromMs: number;
+  /** Undefined for the genesis. */
+  readonly vote?: Row;
+  readonly changes: readonly ConfigChange[];
+  /** The members, as ORG/MEMBER, to whom the vote gave another key. */
+  readonly withNewKey: readonly string[];
+}
+
+/** `before` and `after` are those of a change that replaces a document. `netEffects` judges them. */
+type Applied = Effect & Omit<Step, 'change'>;
+
+const replaced = (before: unknown, after: unknown): Applied => ({ before, after, diff: yamlDiff(before, after) });
+
+type MemberChange = ChangeOf<'member-put' | 'member-delete'>;
+
+const memberIn = ({ orgs }: Setting, org: string, name: string): Member | undefined =>
+  orgs.find((one) => one.name === org)?.members.find((one) => one.name === name);
+
+/** Keys are rotated and frozen without a vote, so only `replaces` tells what the voters compared with. `all`: the changes of the same vote. */
+function memberStep(setting: Setting, change: MemberChange, all: readonly ConfigChange[]): Applied {
+  const after = change.type === 'member-put' ? change.member : undefined;
+  const voted = memberIn(setting, change.org, change.type === 'member-put' ? change.member.name : change.name);
+  const keys = all.flatMap((one) => (one.type === 'member-put' ? one.member.key : []));
+  const before =
+    voted &&
+    Iterator.from([voted.key, ...keys])
+      .flatMap((key): readonly Member[] => [
+        { ...voted, key },
+        { ...voted, key, frozen: true },
+      ])
+      .find((one) => versionOf(one) === change.replaces);
+  const link = change.type === 'member-put' ? change.invitation?.link : undefined;
+  return {
+    before: before ?? voted,
+    after,
+    notes: link ? [`the page proposed this for an invitation that ${change.org}/${link.by} signed`] : [],
+    diff: yamlDiff(undefined, after),
+  };
+}
 
 /** The configuration at any time, from the genesis and the executed proposals. */
 export class Configuration implements Voters {
@@ -101,13 +129,13 @@ export class Configuration implements Voters {
   readonly amendments = new Map<number, Amendment>();
   /** Oldest first. */
   readonly changes: { readonly change: ConfigChange; readonly row: Row }[] = [];
+  /** Oldest first. */
+  readonly eras: Era[] = [];
   readonly sets: readonly TimedSet[];
   readonly #createdMs: number;
   readonly #findings: readonly Finding[];
-  readonly #bindings = new Versions<UserBinding>();
-  readonly #members = new Versions<Member>();
-  /** Whether each member has the role that votes. */
-  readonly #voters = new Versions<boolean>();
+  /** By CLUSTER/USER. */
+  readonly bindings = new Versions<UserBinding>();
   readonly #tariffs = new Versions<Tariff>();
   #params: ChainParams;
   #configPolicy: ConfigPolicy;
@@ -121,31 +149,27 @@ export class Configuration implements Voters {
     this.sets = sets;
     this.#findings = findings;
     this.#createdMs = genesis.createdMs;
-    for (const { name, members } of genesis.orgs) this.#addMembers(name, members, 0);
-    for (const { name, votesRequired } of genesis.orgs) this.votesRequired.put(name, 0, votesRequired);
-    for (const { name, committee } of genesis.orgs) if (committee) this.committees.seats.put(name, 0, committee);
     this.#params = genesis.params;
     this.#configPolicy = genesis.configPolicy;
     for (const { name, spec } of genesis.policies)
       this.#apply({ type: 'policy-put', name, spec, replaces: null }, 0, 0);
     for (const cluster of genesis.clusters) this.clusters.put(cluster.name, 0, cluster);
     for (const binding of genesis.bindings) this.#apply({ type: 'binding-put', binding, replaces: null }, 0, 0);
+    this.#begin({ orgs: genesis.orgs, teams: [], fromMs: 0, changes: [], withNewKey: [] });
     const lastBallot = ({ votes }: Proposal): number => Math.max(0, ...votes.map(({ leaf }) => leaf));
     for (const proposal of executed.toSorted((a, b) => inForceMs(a) - inForceMs(b) || lastBallot(a) - lastBallot(b)))
-      for (const change of proposal.config) {
-        const row = rowOf(proposal, change, this.#apply(change, inForceMs(proposal), proposal.id), this);
-        this.changes.push({ change, row: this.committees.marked(row, proposal, proposal.votes) });
-      }
+      this.#execute(proposal);
   }
 
   /** ORG/MEMBER if the Kubernetes user was bound to a person then, and otherwise the user. */
   personAt(cluster: string, user: string, timeMs: number): string {
-    const { org, member = null } = this.#bindings.at(`${cluster}/${user}`, timeMs) ?? {};
+    const { org, member = null } = this.bindings.at(`${cluster}/${user}`, timeMs) ?? {};
     return member === null ? user : `${org}/${member}`;
   }
 
   wasVoter({ org, member }: Person, timeMs: number): boolean {
-    return this.#voters.at(`${org}/${member}`, timeMs) === true;
+    const era = this.eras.findLast(({ fromMs }) => fromMs <= timeMs);
+    return era !== undefined && memberIn(era, org, member)?.roles.includes('member') === true;
   }
 
   /** Who observed the cluster then, and how many of them had to agree. */
@@ -158,55 +182,42 @@ export class Configuration implements Voters {
     return this.sets.findLast(({ fromMs }) => fromMs <= timeMs)?.validators ?? [];
   }
 
-  #addMembers(org: string, members: readonly Member[], timeMs: number): void {
-    for (const member of members) {
-      this.#members.put(`${org}/${member.name}`, timeMs, member);
-      this.#voters.put(`${org}/${member.name}`, timeMs, member.roles.includes('member'));
+  #execute(proposal: Proposal): void {
+    const [{ config: changes }, fromMs, before] = [proposal, inForceMs(proposal), this.eras.at(-1) as Era];
+    const steps = changes.map((change) => ({
+      change,
+      ...(change.type === 'member-put' || change.type === 'member-delete'
+        ? memberStep(before, change, changes)
+        : this.#apply(change, fromMs, proposal.id)),
+    }));
+    const effects = netEffects(before, steps);
+    const rows = steps.map((step) => {
+      const effect = withRemarks(step, effects.get(step.change) ?? {});
+      return { change: step.change, row: rowOf(proposal, step.change, effect, this) };
+    });
+    const withNewKey = steps.flatMap(({ change, before: old }) =>
+      change.type === 'member-put' && (old as Member | undefined)?.key !== change.member.key ? memberIdOf(change) : [],
+    );
+    const { orgs, teams } = staffAfter(before, changes);
+    this.#begin({ orgs, teams, fromMs, ...(rows[0] && { vote: rows[0].row }), changes, withNewKey });
+    for (const { change, row } of rows)
+      this.changes.push({ change, row: this.committees.marked(row, proposal, proposal.votes) });
+  }
+
+  #begin(era: Omit<Era, 'policies' | 'clusters'>): void {
+    const [{ fromMs, orgs, teams }, last] = [era, this.eras.at(-1)];
+    this.eras.push({ ...era, policies: this.policies.allAt(fromMs), clusters: this.clusters.allAt(fromMs) });
+    for (const team of teams) if (last?.teams.includes(team) !== true) this.teams.put(team.name, fromMs, team);
+    for (const name of new Set([...(last?.orgs ?? []), ...orgs].map((org) => org.name))) {
+      const org = orgs.find((one) => one.name === name);
+      if (org !== undefined && last?.orgs.includes(org)) continue;
+      this.votesRequired.put(name, fromMs, org?.votesRequired);
+      this.committees.seats.put(name, fromMs, org?.committee);
     }
   }
 
-  #putMember({ org, member, replaces, invitation }: ChangeOf<'member-put'>, timeMs: number): Effect {
-    const who = `${org}/${member.name}`;
-    const voted = this.#members.put(who, timeMs, member);
-    this.#voters.put(who, timeMs, member.roles.includes('member'));
-    // Keys are rotated and frozen without a vote: only `replaces` tells what the voters compared with.
-    const versions =
-      voted === undefined || replaces === null
-        ? []
-        : [voted, { ...voted, key: member.key }].flatMap((one) => [one, { ...one, frozen: true as const }]);
-    const before = versions.find((one) => versionOf(one) === replaces) ?? versions[0];
-    const staff = { teams: this.teams.allAt(timeMs), policies: this.policies.allAt(timeMs) };
-    const left = member.roles.includes('member') ? [] : this.#leave(org, member.name, timeMs);
-    const { notes = [], ...effects } = memberEffects(who, before, member, staff);
-    const invited = invitation === undefined ? [] : this.#invite(org, invitation.link, timeMs);
-    const effect = { ...effects, notes: [...notes, ...left, ...invited], diff: yamlDiff(undefined, member) };
-    // A new colleague weakens nothing, unless they may act alone. The page is no colleague.
-    return replaces === null && !member.roles.includes('emergency') && !isPage(member) ? asNotes(effect) : effect;
-  }
-
-  /** The newcomer joins the teams that the link names, without a change of their own. */
-  #invite(org: string, { by, member, teams }: PasskeyLink, timeMs: number): readonly string[] {
-    const who = `${org}/${member}`;
-    for (const team of this.teams.allAt(timeMs).filter(({ name }) => teams.includes(name)))
-      this.teams.put(team.name, timeMs, { ...team, members: [...new Set([...team.members, who])].sort() });
-    return [
-      `the page proposed this for an invitation that ${org}/${by} signed`,
-      ...teams.map((name) => `${who} joins team ${name}`),
-    ];
-  }
-
-  #leave(org: string, name: string, timeMs: number): readonly string[] {
-    this.#leaveTeams(timeMs, (id) => id === `${org}/${name}`);
-    return this.committees.leave(org, name, timeMs);
-  }
-
-  #leaveTeams(timeMs: number, isGone: (id: string) => boolean): void {
-    for (const { name, members } of this.teams.allAt(timeMs))
-      this.teams.put(name, timeMs, { name, members: members.filter((id) => !isGone(id)) });
-  }
-
-  /** The weakenings come from the code of the voters' reviews. There is no default: a new kind does not compile without its case. */
-  #apply(change: ConfigChange, timeMs: number, proposal: number): Effect {
+  /** There is no default, so a new kind does not compile without its case. The weakenings come from the code of the voters' reviews. */
+  #apply(change: Exclude<ConfigChange, MemberChange>, timeMs: number, proposal: number): Applied {
     switch (change.type) {
       case 'policy-put':
       case 'policy-delete': {
@@ -217,17 +228,12 @@ export class Configuration implements Voters {
         const origin =
           last !== undefined && (last.spec.mode === 'warn') === (spec?.mode === 'warn') ? last.origin : vote;
         const policy = spec && { name, spec, digest: policyDigest(nativeBackend.sha256, name, spec), ...vote, origin };
-        const isSole = organisationsOf(this.validatorsAt(timeMs)).length === 1;
         const before = this.policies.put(name, timeMs, policy)?.spec;
-        const isFirst = before === undefined || before.mode === 'warn';
-        return {
-          weakenings: [
-            ...(isFirst && spec ? anyCompanyLines(placedDeployers(spec)) : []),
-            ...(before ? policyChangeWeakenings(before, spec, this.clusters.allAt(timeMs), isSole) : []),
-          ],
-          notes: when(adopts(before, spec), 'it adopts existing objects as baselines, without a vote on their content'),
-          diff: yamlDiff(before, spec),
-        };
+        const notes = when(
+          adopts(before, spec),
+          'it adopts existing objects as baselines, without a vote on their content',
+        );
+        return { ...replaced(before, spec), notes };
       }
       case 'exemption-put': {
         const before = this.policies.at(change.policy, timeMs);
@@ -235,72 +241,42 @@ export class Configuration implements Voters {
         const exemptions = parseExemptions(change, APP_VERSION_NEWEST);
         const spec = withExemptions(before.spec, exemptions, change.delayMs);
         const put = { type: 'policy-put', name: before.name, spec, replaces: before.digest } as const;
-        return { ...this.#apply(put, timeMs, proposal), weakenings: exemptionWeakenings(exemptions) };
+        return this.#apply(put, timeMs, proposal);
       }
       case 'committee-put':
-        return this.committees.put(change, timeMs);
+        return { before: this.committees.seats.put(change.org, timeMs, change.members), after: change.members };
       case 'step-in':
         return { notes: this.committees.stepIn(change, timeMs, proposal) };
       case 'cluster-put': {
         const after = votedCluster(this.clusters.at(change.cluster.name, timeMs), change.cluster);
-        const before = this.clusters.put(after.name, timeMs, after);
-        return { weakenings: clusterWeakenings(before, after), diff: yamlDiff(before, after) };
+        return replaced(this.clusters.put(after.name, timeMs, after), after);
       }
-      case 'params-put': {
-        const [before, after] = [this.#params, (this.#params = change.params)];
-        return { weakenings: paramsWeakenings(before, after), diff: yamlDiff(before, after) };
-      }
-      case 'config-policy-put': {
-        const [before, after] = [this.#configPolicy, (this.#configPolicy = change.configPolicy)];
-        return { weakenings: configPolicyWeakenings(before, after), diff: yamlDiff(before, after) };
-      }
+      case 'params-put':
+        return replaced(this.#params, (this.#params = change.params));
+      case 'config-policy-put':
+        return replaced(this.#configPolicy, (this.#configPolicy = change.configPolicy));
       case 'votes-required-put':
-        this.votesRequired.put(change.org, timeMs, change.votesRequired);
-        return {
-          weakenings: when(change.votesRequired < change.from, `${change.org} needs fewer members for its vote`),
-        };
+        return { before: change.from, after: change.votesRequired };
       case 'binding-put':
       case 'binding-delete': {
         const after = change.type === 'binding-put' ? change.binding : undefined;
         const { cluster, user } = change.type === 'binding-put' ? change.binding : change;
-        const before = this.#bindings.put(`${cluster}/${user}`, timeMs, after);
-        return { weakenings: userBindingWeakenings(before, after), diff: yamlDiff(before, after) };
+        return replaced(this.bindings.put(`${cluster}/${user}`, timeMs, after), after);
       }
-      case 'member-put':
-        return this.#putMember(change, timeMs);
       case 'member-thaw':
         return { weakenings: [thawEffect(change)] };
-      case 'member-delete':
-        this.#voters.put(`${change.org}/${change.name}`, timeMs, false);
-        return { notes: this.#leave(change.org, change.name, timeMs) };
       case 'team-put':
-      case 'team-delete': {
-        const after = teamAfter(change);
-        const before = this.teams.put(change.name, timeMs, after);
-        const effect = {
-          ...teamEffects(change, before, this.policies.allAt(timeMs)),
-          diff: yamlDiff(before, after),
-        };
-        const joined = (after?.members ?? []).filter((id) => before?.members.includes(id) !== true);
-        const areNewColleagues = joined.every((id) => this.#members.at(id, timeMs - 1) === undefined);
-        return areNewColleagues ? asNotes(effect) : effect;
-      }
+      case 'team-delete':
+        return replaced(this.teams.put(change.name, timeMs, teamAfter(change)), teamAfter(change));
       case 'validator-join':
       case 'validator-replace': {
         const descriptor = descriptorIn(change.descriptor);
         if (descriptor === undefined) return {};
-        if (change.type === 'validator-join') {
-          this.#addMembers(descriptor.org, descriptor.members, timeMs);
-          this.committees.join(descriptor.org, descriptor.members, timeMs);
-          this.votesRequired.put(descriptor.org, timeMs, descriptor.votesRequired);
-          return { weakenings: joinWeakenings(descriptor) };
-        }
+        if (change.type === 'validator-join') return { weakenings: joinWeakenings(descriptor) };
         const before = this.validatorsAt(timeMs - 1).find(({ org }) => org === descriptor.org);
         return { weakenings: replacementWeakenings(before, descriptor.validator) };
       }
       case 'validator-remove': {
-        this.#leaveTeams(timeMs, (id) => id.startsWith(`${change.org}/`));
-        this.committees.seats.put(change.org, timeMs, undefined);
         const before = this.validatorsAt(timeMs - 1);
         const shrinks = before.some(({ org }) => org === change.org);
         return { weakenings: removalWeakenings(change.org, shrinks ? before.length : undefined) };
@@ -317,9 +293,11 @@ export class Configuration implements Voters {
         // Observers count what was wrong at one moment, or each write. The report lists each object once.
         const isWhole = facts !== undefined && facts.objects.length > 0 && facts.objects.length < FINDING_OBJECTS_MAX;
         const counted = isWhole ? { ...facts, objectCount: new Set(facts.objects.map(objectKeyOf)).size } : facts;
-        const effect = { weakenings: findingWeakenings(counted) };
+        const weakenings = findingWeakenings(counted);
         // The finding is the exception. To accept a repair changes no rule, unlike accepting a changed webhook.
-        return finding?.kind === 'unattributed' || finding?.kind === 'failed-open' ? asNotes(effect) : effect;
+        return finding?.kind === 'unattributed' || finding?.kind === 'failed-open'
+          ? { notes: weakenings }
+          : { weakenings };
       }
       case 'tariff-put': {
         const before = this.#tariffs.put(change.cluster, timeMs, change.tariff ?? undefined);

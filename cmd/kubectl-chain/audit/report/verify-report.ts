@@ -92,17 +92,28 @@ export async function earlierFormatOf(
   return isBareTable ? { release: UNTIL_0_6.release, mayHaveWritten: isEarlierTableRow } : undefined;
 }
 
+/** Until 0.6.0, a vote was judged change by change. So other rows were `weakened`, and a CSV had other notes in its 15th cell. */
+function isJudgedAnew(expected: string, found: string): boolean {
+  const [own = '', other = ''] = [expected, found].map((line) =>
+    line.replace(/^((?:[^",]*,){5}CONFIGURE,(?:(?:"(?:[^"]|"")*"|[^",]*),){8})(?:"(?:[^"]|"")*"|[^",]*)/, '$1'),
+  );
+  const [ownStart, otherStart] = [own, other].map((line) => /^weakened[,\t][^,\t]*/.exec(line)?.[0]);
+  return own === other || ownStart !== otherStart;
+}
+
 const apartFromTitle =
   (isExplained: EarlierFormat['mayHaveWritten']): EarlierFormat['mayHaveWritten'] =>
   (expected, found) => {
     const [own, other] = [expected.replace(TITLED.csv, '$1'), found.replace(TITLED.csv, '$1')];
-    return own === other || isExplained(own, other);
+    return isJudgedAnew(own, other) || isExplained(own, other);
   };
 
 /** Until 0.6.0, a table listed ungoverned writes. These, and other titles, also give the columns other widths. */
 function isEarlierTableRow(expected: string, found: string): boolean {
-  const [own, other] = [expected, found].map((line) => line.replaceAll(/ {3,}/g, '\t').replace(TITLED.table, '$1'));
-  return own === other || /^(?:[^\t]*\t){12}no-(?:policy|quorum)\t/.test(other ?? '');
+  const [own = '', other = ''] = [expected, found].map((line) =>
+    line.replaceAll(/ {3,}/g, '\t').replace(TITLED.table, '$1'),
+  );
+  return isJudgedAnew(own, other) || /^(?:[^\t]*\t){12}no-(?:policy|quorum)\t/.test(other);
 }
 
 /** Prints the verdict on a file, and returns its exit code. Throws CLI_FILE. */

@@ -116,12 +116,12 @@ function printDifferences(terminal: Terminal, { present, changes }: Plan): numbe
     answer(terminal, MATCHES);
     return exitCode.ok;
   }
-  const { weakenings, notes } = peopleEffects(present, changes);
+  const { notes } = peopleEffects(present, changes);
   const everybody = staffAfter(
     present,
     changes.filter(({ type }) => type === 'member-put'),
   ).orgs;
-  const lines = [...weakenings, ...notes].map((text) => `  ${withoutOrg(text, everybody)}`);
+  const lines = notes.map((text) => `  ${withoutOrg(text, everybody)}`);
   answer(terminal, 'the chain differs from the file. To match it:', ...lines);
   return exitCode.refused;
 }

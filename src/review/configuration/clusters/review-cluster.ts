@@ -36,7 +36,6 @@ export async function reviewCluster(context: ReviewContext, change: ChangeOf<'cl
           yield* [inForce, ...first].map((base) => votedCluster(base, earlier.cluster));
     },
     effects: (before) => ({
-      weakenings: clusterWeakenings(before, votedCluster(before, cluster)),
       warnings: [
         ...moves,
         ...when(
@@ -179,8 +178,8 @@ export async function reviewUserBinding(
       yield* (await context.sources.reader.genesis()).genesis.bindings;
       for await (const [earlier] of context.earlierChanges()) if (earlier.type === 'binding-put') yield earlier.binding;
     },
-    effects: (before) => ({
-      weakenings: [...userBindingWeakenings(before, after), ...ofDeployer],
+    effects: () => ({
+      weakenings: ofDeployer,
       warnings: ofPerson(userNameWarning(user)),
       notes: [
         after === undefined
@@ -193,12 +192,3 @@ export async function reviewUserBinding(
 }
 
 const owner = ({ org, member }: UserBinding): string => (member === null ? org : `${org}/${member}`);
-
-export function userBindingWeakenings(
-  before: UserBinding | undefined,
-  after: UserBinding | undefined,
-): readonly string[] {
-  return before === undefined || (after !== undefined && owner(after) === owner(before))
-    ? []
-    : [`${owner(before)} no longer counts as the author of this user's changes`];
-}

@@ -15,8 +15,7 @@ export interface People extends Staff {
 }
 
 interface Effects extends PeopleMoves {
-  /** Who joins and leaves, and what anybody gains. */
-  readonly weakenings: readonly string[];
+  /** Who joins and leaves, then what anybody gains, and then what anybody loses. */
   readonly notes: readonly string[];
 }
 
@@ -62,15 +61,13 @@ export function peopleEffects(before: People, changes: readonly ConfigChange[]):
   return {
     joining,
     leaving,
-    weakenings: [
+    notes: [
       ...listDoing(joining, 'join'),
       ...listDoing(leaving, 'leave'),
       ...listDoing(missingIn(seated, seats), 'join', `the committee, which ${COMMITTEE_POWERS}`),
       ...roles.flatMap(({ gained }) => gained),
       ...teams.gained,
       ...users.gained,
-    ],
-    notes: [
       ...named.map((org) => `${org} names its committee, so a later colleague gets a seat only by a vote`),
       ...listDoing(missingIn(seats, seated), 'leave', 'the committee'),
       ...when(joining.length > 0 && !joining.some((id) => seats.includes(id)), 'nobody who joins is in the committee'),

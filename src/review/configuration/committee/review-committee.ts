@@ -1,6 +1,5 @@
 /** Who gains or loses a vote on the configuration. */
-import { allOf, counted } from '../../../codec/english.ts';
-import { voters } from '../../../governance/electors.ts';
+import { counted } from '../../../codec/english.ts';
 import { hasOnlyPasskey } from '../../../governance/members/passkeys.ts';
 import type { Member, Organisation } from '../../../types/chain.ts';
 import type { ConfigChange } from '../../../types/config-change.ts';
@@ -27,32 +26,8 @@ export async function reviewCommittee(
         if (earlier.type === 'committee-put' && earlier.org === change.org) yield earlier.members;
     },
     shown: (committee) => ({ committee }),
-    effects: (before) => committeeEffects(change, before, context.isPending ? orgs : []),
+    effects: () => ({ warnings: spareSeatWarnings(context.isPending ? orgs : [], change.members) }),
   });
-}
-
-/** `orgs`: as they are now; none once the proposal has ended. */
-function committeeEffects(
-  { org: own, members }: ChangeOf<'committee-put'>,
-  before: readonly string[] | undefined,
-  orgs: readonly Organisation[],
-): Required<Pick<PartialReview, 'weakenings' | 'warnings' | 'notes'>> {
-  const org = orgs.find(({ name }) => name === own);
-  const had = before ?? (org === undefined ? members : voters(org).map(({ name }) => name));
-  const [joining, leaving] = [missingIn(had, members), missingIn(members, had)];
-  const verb = (names: readonly string[], word: string): string =>
-    `${allOf(names)} ${word}${names.length === 1 ? 's' : ''}`;
-  return {
-    weakenings: when(joining.length > 0, `${verb(joining, 'join')} the committee, which ${COMMITTEE_POWERS}`),
-    warnings: spareSeatWarnings(orgs, members),
-    notes: [
-      ...when(
-        before === undefined,
-        `until now, every voter was in the committee, which ${COMMITTEE_POWERS}. From now on, only ${allOf(members)}`,
-      ),
-      ...when(leaving.length > 0, `${verb(leaving, 'leave')} the committee, which also affects open proposals`),
-    ],
-  };
 }
 
 /** Nobody outside the committee can help if it loses a key that it needs, except other organisations. */

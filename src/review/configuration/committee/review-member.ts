@@ -1,5 +1,4 @@
 import { timeOf } from '../../../client/time-text.ts';
-import { counted } from '../../../codec/english.ts';
 import { passkeyOf } from '../../../codec/passkey.ts';
 import { needsSshsig, sshKeyOf, sshKeyText } from '../../../codec/ssh-key.ts';
 import { descriptorIn, configSubject } from '../../../client/config-title.ts';
@@ -13,7 +12,6 @@ import { frozenBy } from '../../../governance/members/recusal.ts';
 import { formerKeysKey } from '../../../modules/committee/state-keys.ts';
 import type { Proposal } from '../../../modules/proposals/types.ts';
 import type { Member, MemberRole, Organisation } from '../../../types/chain.ts';
-import { isPasskey } from '../../../types/passkey.ts';
 import { missingIn, when, withRemarks, yamlDiff, type ChangeOf, type PartialReview } from '../change-review.ts';
 import { compare, staleWarning, versionOf } from '../comparison.ts';
 import type { ReviewContext } from '../review-context.ts';
@@ -22,8 +20,7 @@ import { pipelineWarnings } from '../../who-can/with-pipeline.ts';
 import type { ConfigChange } from '../../../types/config-change.ts';
 import { seatEffects } from './review-committee.ts';
 import { invitationDiff, inviterWarnings, pageEffects, passkeyRemarks } from './review-passkeys.ts';
-import { approverEffects } from './review-team.ts';
-import { readStaff, type Staff } from '../../chain/staff.ts';
+import { readStaff } from '../../chain/staff.ts';
 import { staffingWarnings } from './staff.ts';
 import { orgsAfter } from '../deployers/review-companies.ts';
 
@@ -36,8 +33,6 @@ export const POWERS: Readonly<Record<MemberRole, string>> = {
   directory: 'freezes members who have left the company, and proposes their removal; does nothing else',
   page: 'runs the voting page: reads for members with a passkey, and passes their votes on',
 };
-
-const PASSKEY_POWERS = 'reads the values of governed changes, and votes on those that allow passkeys';
 
 /** `keys` and `members` list a key by its id. Voters can compare a FIDO or P-256 key with its `.pub` file. */
 export function memberDocument(member: Member): unknown {
@@ -80,10 +75,9 @@ export async function reviewMember(
     shown: memberDocument,
     effects: (before) =>
       [
-        { warnings },
         pageEffects(before, after, own, policies),
         change.type === 'member-put' ? passkeyRemarks(change, before, policies) : {},
-      ].reduce(withRemarks, memberEffects(`${org}/${name}`, before, after, staff)),
+      ].reduce(withRemarks, { warnings, notes: keptRolesNotes(before, after) }),
   });
   if (invitation !== undefined) return { ...compared, diff: [...(compared.diff ?? []), ...invitationDiff(invitation)] };
   if ([inForce, after].some((one) => one !== undefined && isPage(one))) return compared;
@@ -140,51 +134,23 @@ export async function reviewVotesRequired(
   const current = context.changed.get(subject) ?? inForce;
   context.changed.set(subject, votesRequired);
   const staff = context.isPending && votesRequired < from ? await readStaff(context.sources) : undefined;
-  const effect = `the vote of ${org} needs ${counted(votesRequired, 'member')} instead of ${from}, even for open proposals and unused approvals`;
+  context.steps.push({ change, before: from, after: votesRequired });
   return {
-    weakenings: when(votesRequired < from, effect),
     warnings: [
       ...when(context.isPending && current !== from, staleWarning(subject)),
       ...(staff ? pipelineWarnings({ ...staff, orgs: orgsAfter(staff.orgs, change) }, staff) : []),
     ],
-    notes: when(votesRequired >= from, effect),
     diff: yamlDiff({ votesRequired: from }, { votesRequired }),
   };
 }
 
-export function memberEffects(
-  who: string,
-  before: Member | undefined,
-  after: Member | undefined,
-  staff: Omit<Staff, 'orgs'>,
-): Pick<PartialReview, 'weakenings' | 'notes'> {
-  const seats = approverEffects(staff, who, before, after);
-  // Whoever moves from a passkey to a terminal key gains all that a member can do.
-  const getsTerminal = before !== undefined && after !== undefined && isPasskey(before.key) && !isPasskey(after.key);
-  const [had, has] = [before?.roles ?? [], after?.roles ?? []];
-  const isNewKey = before !== undefined && after !== undefined && before.key !== after.key;
-  const lost = missingIn(has, had);
-  const isPasskeyOnly = isPasskey((after ?? before)?.key ?? '');
-  const role = (name: MemberRole): string =>
-    `the role ${name} (${isPasskeyOnly && name === 'member' ? PASSKEY_POWERS : POWERS[name]})`;
-  return {
-    weakenings: [
-      ...when(
-        isNewKey,
-        `whoever has the new key acts as ${who}, with the roles [${has.join(', ')}]; the old key ${before?.frozen === true ? 'is' : 'is not'} frozen`,
-      ),
-      ...missingIn(getsTerminal ? [] : had, has).map((name) => `${who} gains ${role(name)}`),
-      ...seats.weakenings,
-    ],
-    notes: [
-      ...lost.map((name) => `${who} loses ${role(name)}`),
-      ...seats.notes,
-      ...when(
-        isNewKey && lost.length > 0,
-        `to keep the old roles, add these flags to kubectl chain propose member: ${had.map((name) => `--role ${name}`).join(' ')}`,
-      ),
-    ],
-  };
+/** A new key is easily proposed with fewer roles than its owner had. */
+function keptRolesNotes(before: Member | undefined, after: Member | undefined): readonly string[] {
+  if (before === undefined || after === undefined || before.key === after.key) return [];
+  return when(
+    missingIn(after.roles, before.roles).length > 0,
+    `to keep the old roles, add these flags to kubectl chain propose member: ${before.roles.map((name) => `--role ${name}`).join(' ')}`,
+  );
 }
 
 /** Votes set the roles and the key. Without a vote, the key may have been rotated or frozen. */

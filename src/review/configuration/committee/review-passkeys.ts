@@ -11,7 +11,18 @@ import { hostOfOrigin, type Enrolment, type PasskeyLink } from '../../../types/p
 import type { ChainAccess } from '../../sources.ts';
 import type { Staff } from '../../chain/staff.ts';
 import { dateOf, when, yamlDiff, type ChangeOf, type PartialReview } from '../change-review.ts';
-import { teamEffects } from './review-team.ts';
+
+const hasNewOwner = (before: Member | undefined, after: Member | undefined): after is Member =>
+  after !== undefined && isPage(after) && (before?.key !== after.key || before.url !== after.url);
+
+export const pageWeakenings = (before: Member | undefined, after: Member | undefined): readonly string[] =>
+  hasNewOwner(before, after)
+    ? [
+        `whoever has the page's key, or controls ${hostOfOrigin(after.url ?? '')} or its DNS, can read all that members with a passkey may read`,
+        'they can turn a touch of a passkey, even at a login, into an approval or a rejection of another proposal, as far as its policy allows passkeys',
+        'they can put a passkey of their own in place of one that is added while they control the page',
+      ]
+    : [];
 
 /** `org` and `policies` are today's, and undefined once the proposal has ended. */
 export function pageEffects(
@@ -22,18 +33,10 @@ export function pageEffects(
 ): PartialReview {
   const [formerHost, host] = [before, after].map((page) => hostOfOrigin(page?.url ?? ''));
   const isGone = after === undefined || !isPage(after);
-  const hasNewOwner = !isGone && (before?.key !== after.key || before.url !== after.url);
   const endsPasskeys = before !== undefined && isPage(before) && formerHost !== host;
   return {
-    weakenings: hasNewOwner
-      ? [
-          `whoever has the page's key, or controls ${host} or its DNS, can read all that members with a passkey may read`,
-          'they can turn a touch of a passkey, even at a login, into an approval or a rejection of another proposal, as far as its policy allows passkeys',
-          'they can put a passkey of their own in place of one that is added while they control the page',
-        ]
-      : [],
     warnings: endsPasskeys && org !== undefined ? lostPasskeys(org, isGone) : [],
-    notes: hasNewOwner
+    notes: hasNewOwner(before, after)
       ? [
           'passkeys never vote on members, policies, exemptions or emergencies',
           ...(policies === undefined ? [] : [allowingText(policies)]),
@@ -93,13 +96,8 @@ export function passkeyRemarks(
       warnings: [`this passkey does not come from an invitation, so nothing shows that ${who} has it`],
       notes: limits,
     };
-  const seats = invitation.link.teams.map((name) =>
-    teamEffects({ type: 'team-put', name, members: [who], replaces: null }, undefined, policies ?? []),
-  );
   return {
-    weakenings: seats.flatMap(({ weakenings }) => weakenings),
     notes: [
-      ...seats.flatMap(({ notes }) => notes),
       `${org}/${invitation.link.by} signed this invitation, and the chain has verified that signature`,
       `anybody who got the link could have used it, so ask ${who} for the code on their screen before you approve`,
       ...limits,

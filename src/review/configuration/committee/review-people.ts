@@ -29,6 +29,7 @@ import type { ReviewContext } from '../review-context.ts';
 import { peopleEffects, type People } from './people-effects.ts';
 import { returnWarnings } from './review-member.ts';
 import { spareSeatWarnings } from './review-committee.ts';
+import { teamAfter } from './review-team.ts';
 import { staffAfter, staffingWarnings } from './staff.ts';
 
 type PeopleChange = ChangeOf<`${'member' | 'binding' | 'team'}-${'put' | 'delete'}` | 'committee-put'>;
@@ -54,9 +55,9 @@ export async function reviewPeople(context: ReviewContext, all: readonly ConfigC
   const before = context.isPending ? await readPeople(context) : NOBODY;
   const covered = all.filter((change) => isPlain(change, before));
   if (covered.length === 0) return undefined;
-  const { joining, leaving, weakenings, notes } = context.isPending
-    ? peopleEffects(before, covered)
-    : endedEffects(covered);
+  const { joining, leaving, notes } = context.isPending ? peopleEffects(before, covered) : endedEffects(covered);
+  for (const change of covered)
+    context.steps.push({ change, before: inForce(change, before), after: proposed(change) });
   const remarks = context.isPending ? await pendingRemarks(context, before, covered, all) : {};
   const moves = [
     ...when(joining.length > 0, `add ${joining.length}`),
@@ -69,7 +70,7 @@ export async function reviewPeople(context: ReviewContext, all: readonly ConfigC
     unchecked: [],
     notes: [],
     records: [],
-    ...withRemarks({ weakenings, notes }, remarks),
+    ...withRemarks({ notes }, remarks),
     people: { joining, leaving },
     diff: covered.flatMap((change) => diffOf(change, before)),
     briefDiff: peopleLines(covered, before),
@@ -94,8 +95,8 @@ function endedEffects(covered: readonly PeopleChange[]): ReturnType<typeof peopl
     if (one.type === 'team-put') return `the new team ${one.name} has ${one.members.join(', ') || 'nobody'}`;
     return one.type === 'committee-put' ? `the first committee of ${one.org} has ${one.members.join(', ')}` : [];
   });
-  const weakenings = when(joining.length > 0, `${counted(joining.length, 'new member')}: ${joining.join(', ')}`);
-  return { joining, leaving: [], weakenings, notes };
+  const added = when(joining.length > 0, `${counted(joining.length, 'new member')}: ${joining.join(', ')}`);
+  return { joining, leaving: [], notes: [...added, ...notes] };
 }
 
 function inForce(change: PeopleChange, { orgs, teams, bindings }: People) {
@@ -158,13 +159,18 @@ async function pendingRemarks(
   return { ...remarks, warnings: [...new Set(remarks.warnings)] };
 }
 
+function proposed(change: PeopleChange) {
+  if (change.type === 'member-put') return change.member;
+  if (change.type === 'binding-put') return change.binding;
+  if (change.type === 'committee-put') return change.members;
+  return change.type === 'team-put' ? teamAfter(change) : undefined;
+}
+
 function diffOf(change: PeopleChange, before: People): readonly string[] {
-  const subject = configSubject(change);
-  const { type: _type, replaces: _replaces, ...fields } = change;
-  const [replaced, isDeleted] = [inForce(change, before), change.type.endsWith('-delete')];
-  const stated = 'member' in fields ? fields.member : 'binding' in fields ? fields.binding : fields;
-  const after = change.type === 'committee-put' ? change.members : stated;
-  return yamlDiff(replaced && { [subject]: replaced }, isDeleted ? undefined : { [subject]: after });
+  const [replaced, after] = [inForce(change, before), proposed(change)].map(
+    (document) => document && { [configSubject(change)]: document },
+  );
+  return yamlDiff(replaced, after);
 }
 
 /** One line for each person who joins or leaves, so that a voter can compare the keys. */

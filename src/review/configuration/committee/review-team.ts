@@ -1,5 +1,5 @@
-import type { Member, Team } from '../../../types/chain.ts';
-import { missingIn, when, withRemarks, type ChangeOf, type PartialReview } from '../change-review.ts';
+import type { Team } from '../../../types/chain.ts';
+import { withRemarks, type ChangeOf, type PartialReview } from '../change-review.ts';
 import { compare } from '../comparison.ts';
 import type { ReviewContext } from '../review-context.ts';
 import { futurePipelineNotes, pipelineWarnings } from '../../who-can/with-pipeline.ts';
@@ -7,7 +7,6 @@ import { readStaff, type Staff } from '../../chain/staff.ts';
 import { policiesNaming, staffingWarnings } from './staff.ts';
 
 type TeamChange = ChangeOf<'team-put' | 'team-delete'>;
-type Effects = Required<Pick<PartialReview, 'weakenings' | 'notes'>>;
 
 export const teamAfter = (change: TeamChange): Team | undefined =>
   change.type === 'team-put' ? { name: change.name, members: change.members } : undefined;
@@ -25,50 +24,13 @@ export async function reviewTeam(context: ReviewContext, change: TeamChange): Pr
       for await (const [earlier] of context.earlierChanges())
         if (earlier.type === 'team-put' && earlier.name === name) yield { name, members: earlier.members };
     },
-    effects: (before) => ({
-      ...teamEffects(change, before, policies),
+    effects: () => ({
       warnings: [
         ...staffingWarnings({ ...staff, teams, policies }),
         ...pipelineWarnings({ ...staff, teams, policies }, { ...staff, policies }),
       ],
     }),
   });
-}
-
-/** A new member weakens only the policies that name the team. */
-export function teamEffects(change: TeamChange, before: Team | undefined, policies: Staff['policies']): Effects {
-  const [had, has] = [before?.members ?? [], teamAfter(change)?.members ?? []];
-  const naming = policiesNaming(policies, change.name)
-    .map(({ name }) => `policy ${name}`)
-    .join(', ');
-  const joined = missingIn(had, has).map((id) => `${id} joins team ${change.name}`);
-  const left = missingIn(has, had).map((id) => `${id} leaves team ${change.name}`);
-  if (naming === '') return { weakenings: [], notes: [...joined, ...left] };
-  return {
-    weakenings: joined.map((text) => `${text}, and so can approve changes under ${naming}, even in open proposals`),
-    notes: left.map((text) => `${text}, which also affects open proposals and unused approvals`),
-  };
-}
-
-/** What a change of a member does to the teams and policies that name it. */
-export function approverEffects(
-  { teams, policies }: Omit<Staff, 'orgs'>,
-  id: string,
-  before: Member | undefined,
-  after: Member | undefined,
-): Effects {
-  const seats = [
-    ...teams.filter(({ members }) => members.includes(id)).map(({ name }) => `team ${name}`),
-    ...policiesNaming(policies, id).map(({ name }) => `policy ${name}`),
-  ].join(', ');
-  const [voted, votes] = [before, after].map((member) => seats !== '' && member?.roles.includes('member') === true);
-  return {
-    weakenings: when(
-      votes === true && (!voted || before?.key !== after?.key),
-      `whoever has this key counts as an approver for ${seats}`,
-    ),
-    notes: when(voted === true && !votes, `${id} no longer counts as an approver for ${seats}`),
-  };
 }
 
 /** Adds to the review of a policy who is in the teams that it names, and whether one voter is enough for a change of a pipeline. */

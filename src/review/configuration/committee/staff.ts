@@ -1,6 +1,8 @@
 import { anyOf } from '../../../codec/english.ts';
-import { idOf, namesIn, voterIds } from '../../../governance/teams/roster.ts';
+import { hasCommittee, voters } from '../../../governance/electors.ts';
+import { idOf, namesIn } from '../../../governance/teams/roster.ts';
 import { approvableTest, frozenPolicies, possibleAuthors } from '../../../governance/teams/staffing.ts';
+import type { Organisation } from '../../../types/chain.ts';
 import type { ConfigChange } from '../../../types/config-change.ts';
 import { orgsAfter } from '../deployers/review-companies.ts';
 import type { Staff } from '../../chain/staff.ts';
@@ -27,20 +29,65 @@ export function staffingWarnings({ orgs, teams, policies }: Staff): readonly str
 }
 
 /** The people after these changes, if the chain accepts them. */
-export function staffAfter({ orgs: before, teams: known, policies }: Staff, changes: readonly ConfigChange[]): Staff {
-  let orgs = before;
-  const teams = new Map(known.map(({ name, members }) => [name, members]));
-  for (const change of changes) {
-    orgs = orgsAfter(orgs, change);
-    if (change.type === 'team-put') teams.set(change.name, change.members);
-    if (change.type === 'team-delete') teams.delete(change.name);
-    if (change.type === 'committee-put')
-      orgs = orgs.map((org) => (org.name === change.org ? { ...org, committee: change.members } : org));
+export const staffAfter = (before: Staff, changes: readonly ConfigChange[]): Staff =>
+  changes.reduce(withChange, before);
+
+function withChange(staff: Staff, change: ConfigChange): Staff {
+  const orgs = orgsAfter(staff.orgs, change);
+  switch (change.type) {
+    case 'team-put':
+    case 'team-delete':
+      return withTeam(staff, change.name, change.type === 'team-put' ? change.members : undefined);
+    case 'committee-put':
+      return {
+        ...staff,
+        orgs: orgs.map((org) => (org.name === change.org ? { ...org, committee: change.members } : org)),
+      };
+    case 'member-put': {
+      const id = idOf({ org: change.org, member: change.member.name });
+      if (!change.member.roles.includes('member')) return withoutSeats({ ...staff, orgs }, (one) => one === id);
+      const invited = staff.teams.filter(({ name }) => change.invitation?.link.teams.includes(name));
+      return invited.reduce((all, { name, members }) => withTeam(all, name, [...new Set([...members, id])].sort()), {
+        ...staff,
+        orgs,
+      });
+    }
+    case 'member-delete':
+      return withoutSeats({ ...staff, orgs }, (id) => id === idOf({ org: change.org, member: change.name }));
+    case 'validator-remove':
+      return withoutSeats({ ...staff, orgs }, (id) => id.startsWith(`${change.org}/`));
+    case 'validator-join': {
+      // On a chain that has a committee, an organisation begins with its first voters as its own.
+      const seated = (org: Organisation): Organisation =>
+        staff.orgs.includes(org)
+          ? org
+          : {
+              ...org,
+              committee: voters(org)
+                .map(({ name }) => name)
+                .sort(),
+            };
+      return { ...staff, orgs: hasCommittee(staff.orgs) ? orgs.map(seated) : orgs };
+    }
+    default:
+      return orgs === staff.orgs ? staff : { ...staff, orgs };
   }
-  const voters = new Set(voterIds(orgs));
-  return {
-    orgs,
-    teams: [...teams].map(([name, members]) => ({ name, members: members.filter((id) => voters.has(id)) })),
-    policies,
-  };
 }
+
+function withTeam(staff: Staff, name: string, members: readonly string[] | undefined): Staff {
+  const others = staff.teams.filter((team) => team.name !== name);
+  return { ...staff, teams: members ? [...others, { name, members }] : others };
+}
+
+/** A later member of the same name inherits neither a team nor a seat in the committee. */
+const withoutSeats = ({ orgs, teams, policies }: Staff, isGone: (id: string) => boolean): Staff => ({
+  orgs: orgs.map((org) =>
+    org.committee
+      ? { ...org, committee: org.committee.filter((member) => !isGone(idOf({ org: org.name, member }))) }
+      : org,
+  ),
+  teams: teams.map((team) =>
+    team.members.some(isGone) ? { ...team, members: team.members.filter((id) => !isGone(id)) } : team,
+  ),
+  policies,
+});

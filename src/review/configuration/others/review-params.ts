@@ -1,4 +1,3 @@
-import { configurationApprovals } from '../../../governance/requirement.ts';
 import { ungovernedRetentionMs } from '../../../ledger/index.ts';
 import { KEY } from '../../../execution/state-keys.ts';
 import type { ChainParams, ConfigPolicy } from '../../../types/chain.ts';
@@ -23,7 +22,6 @@ export async function reviewParams(context: ReviewContext, change: ChangeOf<'par
       for await (const [earlier] of context.earlierChanges()) if (earlier.type === 'params-put') yield earlier.params;
     },
     shown: (document) => Object.fromEntries(Object.entries(document).map(shown)),
-    effects: (before = params) => ({ weakenings: paramsWeakenings(before, params) }),
   });
 }
 
@@ -63,9 +61,6 @@ export async function reviewConfigPolicy(
   change: ChangeOf<'config-policy-put'>,
 ): Promise<PartialReview> {
   const { configPolicy: after } = change;
-  const { length: orgs } = (await context.document(KEY.orgs)) ?? [];
-  const ruleText = ({ rule }: ConfigPolicy): string =>
-    context.isPending ? `${rule} (${configurationApprovals(rule, orgs)} of ${orgs})` : rule;
   return compare<ConfigPolicy>(context, change, {
     inForce: await context.document(KEY.configPolicy),
     after,
@@ -79,7 +74,6 @@ export async function reviewConfigPolicy(
       delay: exactDuration(delayMs),
       voting: exactDuration(votingMs),
     }),
-    effects: (before = after) => ({ weakenings: configPolicyWeakenings(before, after, ruleText) }),
   });
 }
 

@@ -127,10 +127,8 @@ const SPEC: Checks<PolicySpec> = {
 };
 
 /** What the next version of a policy lets through that the old one did not. A difference that cannot be shown to be harmless counts. */
-export function policyWeakenings(old: PolicySpec, next: PolicySpec | undefined): readonly string[] {
-  if (old.mode === 'warn') return [];
-  if (next !== undefined) return Object.values(SPEC).flatMap((check) => check(old, next));
-  return ['a change that the policy matches no longer needs its votes'];
+export function policyWeakenings(old: PolicySpec, next: PolicySpec): readonly string[] {
+  return old.mode === 'warn' ? [] : Object.values(SPEC).flatMap((check) => check(old, next));
 }
 
 type Entry<Field extends keyof Selector> = NonNullable<Selector[Field]>[number];

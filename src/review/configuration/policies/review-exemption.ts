@@ -18,8 +18,9 @@ export async function reviewExemption(
   context: ReviewContext,
   change: ChangeOf<'exemption-put'>,
 ): Promise<PartialReview | undefined> {
-  const exemptions = readable(change);
+  const exemptions = readableExemptions(change);
   if (exemptions === undefined) return undefined;
+  context.steps.push({ change });
   const { added, removed } = exemptions;
   const policy = await context.document(policyKey(change.policy));
   const granted = uncovered(added, removed);
@@ -34,7 +35,6 @@ export async function reviewExemption(
     exemptAccounts: usersIn(granted)
       .filter((user) => accountOf(user) !== undefined)
       .map(shortUser),
-    weakenings: exemptionWeakenings(exemptions),
     warnings: [
       ...when(
         context.isPending && isStale,
@@ -73,7 +73,7 @@ export function exemptionWeakenings({ added, removed }: ExemptionChange): readon
   ];
 }
 
-function readable(change: ChangeOf<'exemption-put'>): ExemptionChange | undefined {
+export function readableExemptions(change: ChangeOf<'exemption-put'>): ExemptionChange | undefined {
   try {
     return parseExemptions(change, APP_VERSION_NEWEST);
   } catch (error) {

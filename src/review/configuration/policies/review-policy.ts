@@ -8,7 +8,7 @@ import { APP_VERSION_NEWEST } from '../../../ledger/index.ts';
 import { policyDigest } from '../../../ledger/version-hash.ts';
 import { KEY, orgKey, policyKey, policyVersionKey } from '../../../execution/state-keys.ts';
 import { adopts } from '../../../modules/baselines/adoption.ts';
-import type { ClusterRecord, Organisation } from '../../../types/chain.ts';
+import type { Organisation } from '../../../types/chain.ts';
 import { clusterRecords, organisations } from '../../chain/state-documents.ts';
 import { when, withRemarks, type ChangeOf, type PartialReview } from '../change-review.ts';
 import { compare } from '../comparison.ts';
@@ -18,17 +18,16 @@ import { againstStandard } from './against-standard.ts';
 import { baselineNotes } from './baseline-notes.ts';
 import { governsAll, MUTATORS } from './namespace-policy.ts';
 import { isOutsideNamespaces } from '../../coverage/selectors.ts';
-import { policyWeakenings, selectorText, uncovered } from './policy-weakenings.ts';
-import { neededVotes, placesText } from './policy-words.ts';
+import { uncovered } from './policy-weakenings.ts';
 import { votesText } from './required-votes.ts';
 import { nearestStandard } from './standard-spec.ts';
 import { concerns, INDIRECT_TEXT, MUTATORS_TEXT } from './cluster-wide.ts';
 import { handover } from './handover.ts';
-import { lowerCapWarnings, passkeyWarnings, passkeyWeakenings } from './passkey-notes.ts';
-import { reopened, zoneNotes } from './zone-notes.ts';
+import { lowerCapWarnings, passkeyWarnings } from './passkey-notes.ts';
+import { zoneNotes } from './zone-notes.ts';
 import { withApprovers } from '../committee/review-team.ts';
 import { controllerLines, inOneLine } from '../../coverage/powers.ts';
-import { anyCompanyLines, deployerLines, deployerNames, placedDeployers, placeText } from '../../coverage/deployers.ts';
+import { deployerLines, deployerNames, placedDeployers, placeText } from '../../coverage/deployers.ts';
 import { keptHelmSecrets } from './kept-helm-secrets.ts';
 import { reasonText } from '../../../governance/reasons/required.ts';
 
@@ -78,23 +77,13 @@ export async function reviewPolicy(
         ...(zone?.notes ?? []),
         ...(adopts(before, after) ? baseline : []),
       ];
-      const weakenings = [
-        ...(isFirst ? [...anyCompanyLines(has), ...passkeyWeakenings(undefined, after?.require.passkeys)] : []),
-        ...(handed?.weakenings ?? []),
-      ];
-      if (before === undefined)
-        return after?.mode === 'warn'
-          ? { weakenings, notes: ['this policy only warns, and refuses nothing'] }
-          : { ...zone, weakenings, notes };
-      if (after === undefined && before.mode !== 'warn') return { weakenings: removalWeakenings(before, committee) };
-      return {
-        ...zone,
-        notes,
-        weakenings: [...weakenings, ...policyChangeWeakenings(handed?.before ?? before, after, clusters, isSole)],
-      };
+      const isOnlyWarning = before === undefined && after?.mode === 'warn';
+      if (isOnlyWarning) return { notes: ['this policy only warns, and refuses nothing'] };
+      return after === undefined ? {} : { ...zone, notes };
     },
   });
-  if (after === undefined && review.weakenings?.length && !review.warnings?.length)
+  // Its weakenings name all that a removed policy matched.
+  if (after === undefined && replaced !== undefined && replaced.mode !== 'warn' && !review.warnings?.length)
     return { ...review, isDiffOptional: true };
   const exempted = uncovered(after?.exclude ?? [], inForce?.exclude ?? []);
   const staffed = after && context.isPending ? await withApprovers(context, review, { name, spec: after }) : review;
@@ -174,44 +163,10 @@ function endedRights(had: readonly DeployerEntry[], has: readonly DeployerEntry[
   return [...new Set(lines)];
 }
 
-/** Names everything that the policy matched. No `committee` for an ended proposal: today's members say nothing about that time. */
-function removalWeakenings(spec: PolicySpec, committee: readonly Organisation[] | undefined): readonly string[] {
-  const votes = committee ? `the approval of ${neededVotes(spec.require, committee, 'count')}` : 'its votes';
-  return [
-    `a change in ${placesText([spec])} no longer needs ${votes}`,
-    ...when(
-      spec.require.reason !== undefined,
-      `such a change no longer needs a reason that matches ${spec.require.reason}`,
-    ),
-    ...spec.match.map((selector) => `it stops governing: ${selectorText(selector)}`),
-    ...when(spec.indirectChanges === true, `it stops governing ${INDIRECT_TEXT}`),
-  ];
-}
-
 /** In one company, `approvals: 1` reads like one person. */
 async function approvalsNotes(context: ReviewContext, [org = '']: readonly string[]): Promise<readonly string[]> {
   const members = (await context.document(orgKey(org)))?.votesRequired ?? 1;
   return when(members > 1, `"approvals: 1" counts organisations: the approval of ${org} needs ${members} members`);
-}
-
-/** `isSole`: the committee has one organisation. */
-export function policyChangeWeakenings(
-  before: PolicySpec,
-  after: PolicySpec | undefined,
-  clusters: readonly ClusterRecord[],
-  isSole: boolean,
-): readonly string[] {
-  // The only organisation is never excluded.
-  const isFreed =
-    isSole &&
-    before.require.excludeAuthor === 'person' &&
-    after?.require.excludeAuthor === 'org' &&
-    after.require.approvers === undefined;
-  return [
-    ...policyWeakenings(before, after),
-    ...when(isFreed, 'the author may vote'),
-    ...(after ? reopened(clusters, before, after) : []),
-  ];
 }
 
 /** The spec as the chain stores it, with every default; nothing if it is invalid. Later rules refuse some specs that earlier ones took. */

@@ -75,7 +75,7 @@ const SAID: Readonly<Record<ConfigChange['type'], readonly string[]>> = {
   'member-thaw': ['thaw the key of member beta/eve', 'can sign again with the same key'],
   'votes-required-put': ['the vote of beta needs 2 members instead of 1', '- votesRequired: 1\n+ votesRequired: 2'],
   'team-put': ['gamma/bob joins team database', 'beta/bob leaves team database'],
-  'team-delete': ['remove team database', 'beta/ann leaves team database'],
+  'team-delete': ['remove team database', 'beta/bob leave team database'],
   'committee-put': ['name the committee', '+ committee: [ann]', 'bob leaves the committee'],
   'step-in': ['let the committee step in for team database', '+ for: 1h', 'approve changes under policy data'],
   'params-put': ['precisionMs 500ms -> 1m', 'bodyRetentionMs: 34560000000 (400d)', '+ receipts: true'],
@@ -297,7 +297,9 @@ describe('the base of a difference', () => {
     const first = policy(3);
     propose(first, { ...policy(1), replaces: policyDigest(sha256, 'production', first.spec as never) });
     const text = await voted(1);
-    expect(text).toContain('3 approvals -> 1');
+    expect(text).toMatch(/^- +approvals: 3\n\+ +approvals: 1$/m);
+    // The weakening is that of the whole vote.
+    expect(text).toContain('2 approvals -> 1');
     expect(withoutHoles(text)).not.toContain('warning');
   });
 

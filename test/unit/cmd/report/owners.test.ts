@@ -64,7 +64,7 @@ test('naming a committee and handing a namespace to a team leave the report gree
   const printed = async (format: string) => (await audited.world.run('report', `-o=${format}`)).out;
   expect(await printed('table')).toMatch(/^committee of alpha, from .*: ann, bob, cat\nowner of pay, from .*team pay/m);
   expect(await printed('csv')).toMatch(/,Agreed by,Team,Step-in,Signed with a passkey\r\n[^]*,pay,,\r\n/);
-  expect(await printed('html')).toMatch(/id="owners"[^]*alpha\/ann, alpha\/bob, alpha\/cat[^]*alpha\/ian, alpha\/joy/);
+  expect(await printed('html')).toMatch(/id="access"[^]*In the committee[^]*id="owners"[^]*ian, joy/);
   expect((await audited.report('-n=shop')).summary.owners).toEqual([]);
 });
 
@@ -114,7 +114,7 @@ test('the committee of the genesis is followed as members join and leave, and a 
   ]);
   expect(rows.find(({ object }) => object.includes('committee'))).toMatchObject({
     exception: 'weakened',
-    notes: [expect.stringContaining('ian'), expect.stringContaining('joy')],
+    notes: [expect.stringMatching(/ian.*joy/)],
   });
 });
 

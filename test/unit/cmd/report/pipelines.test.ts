@@ -131,6 +131,8 @@ describe('the report', () => {
       return (await world.run('report', ...flags, `--verify=${file}`)).out;
     };
     expect(await verdict(earlier)).toMatch(/^UNPROVEN: .*0\.6\.0/);
+    const weakened = earlier.replace(/^(?:<none>)?(?=.*team-put shop)/m, 'weakened');
+    expect(await verdict(weakened)).toMatch(/^UNPROVEN: .*0\.6\.0/);
     expect(await verdict(earlier.replace(/(team-put shop.*?)alpha\/eve/, '$1alpha/bob'))).toMatch(/^DIFFERENT/);
   });
 });

@@ -129,7 +129,7 @@ test('teams are proposed, named by a policy and listed, and reviews say what tha
   expect((await policy(2)).err).toContain('that team would not exist');
   await said('team other --add bob --dry-run');
   expect(chain.app.liveProposals()).toEqual([]);
-  expect(await said('team database --add bob,beta/bob')).toContain('alpha/bob joins team database');
+  expect(await said('team database --add bob,beta/bob')).toContain('alpha/bob and beta/bob join team database');
   carry(1);
   const { err } = await policy(2);
   expect(err).toContain('team database has alpha/bob, beta/bob');

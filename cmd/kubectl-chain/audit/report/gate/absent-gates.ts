@@ -82,7 +82,7 @@ async function turnsOf(
   if (turns.length === 0)
     return expected?.hooks.map(({ name }) => ({ hook: name, timeMs: expected.sinceMs, isSeen: true })) ?? [];
   const witnesses = new Map<string, Set<string>>();
-  for (const record of await source.search('gate-sightings')) {
+  for (const record of await source.search('guard-seen')) {
     const { payload } = record.transaction;
     if (payload.kind !== 'guard-seen' || payload.cluster !== cluster || record.leaf.result.decision !== 'DONE')
       continue;

@@ -10,9 +10,9 @@ import { approverText, BASIS_TEXT, ratificationText, referenceOf, shortTime, typ
 import { flagsOf, scopeWords } from '../scope.ts';
 import { countsAgainst } from '../colour.ts';
 import { answerSection } from './answer.ts';
+import { accessSection } from './access-review.ts';
 import { Groups, groupsOf, linkTo } from './groups.ts';
 import { dataLine, headerRow } from './markup.ts';
-import { hasOwnerSection, ownerSection } from './owners.ts';
 import { policySection } from './policies.ts';
 import { SCRIPT } from './script.ts';
 import { exceptionSection, filterOptions, objectionSection } from './sections.ts';
@@ -42,7 +42,7 @@ export function* pagePieces(report: Report): Generator<Piece> {
   const sections = [
     ['exceptions', 'Exceptions', exceptionSection(summary, groups)],
     ['policies', 'Policies', policySection(report)],
-    ['owners', 'Owners', hasOwnerSection(summary) && ownerSection(summary)],
+    ['access', 'Access review', accessSection(report)],
     ['objections', 'Rejections', objectionSection(summary, groups)],
     ['changes', 'Full list', listSection(report, groups)],
     ['verify', 'How to verify this page', verifySection(report)],

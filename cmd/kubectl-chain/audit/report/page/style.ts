@@ -38,6 +38,7 @@ th:first-child { width: 8em; }
 .listed th:nth-child(2) { width: 23%; }
 .listed th:nth-child(3) { width: 12%; }
 .listed th:nth-child(4) { width: 15%; }
+.access th:first-child { width: 16%; }
 .policies th:first-child { width: 17%; }
 td div + div { margin-top: 3px; }
 #table th:nth-child(2) { width: 27%; }

@@ -27,7 +27,7 @@ import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
 import type { BlockEnd } from '../scope.ts';
 import { DiskMap } from '../spool.ts';
 import { linesIn } from './log-file.ts';
-import { marksGap, type Sought, type Source } from './source.ts';
+import { LISTED_KINDS, marksGap, type Sought, type Source } from './source.ts';
 
 const { sha256 } = nativeBackend;
 const LINE_BYTES_MAX = 16 * 1024 * 1024;
@@ -50,7 +50,7 @@ export class ExportSource implements Source {
   readonly #ends: BlockEnd[] = [];
   /** Some ends of blocks in `log.jsonl`, with the first byte of their line. */
   readonly #marks: (BlockEnd & { readonly start: number })[] = [];
-  readonly #found = { 'gap-marks': new Set<number>(), 'gate-sightings': new Set<number>() };
+  readonly #found = new Map<string, Set<number>>(['gap-marks', ...LISTED_KINDS].map((sought) => [sought, new Set()]));
 
   /** `checkLeaves` must have accepted the log. */
   static async with<T>(folder: string, period: Period, use: (source: ExportSource) => Promise<T>): Promise<T> {
@@ -122,7 +122,8 @@ export class ExportSource implements Source {
 
   async search(sought: Sought): Promise<readonly LoggedRecord[]> {
     const found: LoggedRecord[] = [];
-    for (const index of [...this.#found[sought]].toSorted((a, b) => a - b)) found.push(await this.record(index));
+    for (const index of [...(this.#found.get(sought) ?? [])].toSorted((a, b) => a - b))
+      found.push(await this.record(index));
     return found;
   }
 
@@ -174,8 +175,7 @@ export class ExportSource implements Source {
   }
 
   #note(record: LoggedRecord): void {
-    if (marksGap(record)) this.#found['gap-marks'].add(record.index);
-    if (record.transaction.payload.kind === 'guard-seen') this.#found['gate-sightings'].add(record.index);
+    this.#found.get(marksGap(record) ? 'gap-marks' : record.transaction.payload.kind)?.add(record.index);
   }
 
   async #readAccount(): Promise<void> {

@@ -80,11 +80,11 @@ export class NodeSource implements Source {
   }
 
   search(sought: Sought): Promise<readonly LoggedRecord[]> {
-    return sought === 'gap-marks' ? this.#gapMarks() : this.#gateSightings();
+    return sought === 'gap-marks' ? this.#gapMarks() : this.#listed(sought);
   }
 
-  async #gateSightings(): Promise<readonly LoggedRecord[]> {
-    const query = { kind: 'guard-seen', before: String(this.head.state.logSize) };
+  async #listed(kind: string): Promise<readonly LoggedRecord[]> {
+    const query = { kind, before: String(this.head.state.logSize) };
     const pages = await Array.fromAsync(recordPages(this.reader, query));
     return pages.flatMap(({ records }) => records).toReversed();
   }

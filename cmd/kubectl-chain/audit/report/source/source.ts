@@ -5,8 +5,11 @@ import type { LoadedGenesis } from '../../../../../src/ledger/index.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
 import type { StateKey } from '../../../../../src/types/brand.ts';
 
-/** The records that mark a gap of a spool, or those in which observers said that they saw a gate. */
-export type Sought = 'gap-marks' | 'gate-sightings';
+/** The kinds of record that a node can list. */
+export const LISTED_KINDS = ['guard-seen', 'key-freeze', 'directory-report'] as const;
+
+/** The records that mark a gap of a spool, or those of one kind. */
+export type Sought = 'gap-marks' | (typeof LISTED_KINDS)[number];
 
 /** Everything that the account of a period reads: from nodes, or from an export. Each answer is proven. */
 export interface Source {
@@ -21,7 +24,7 @@ export interface Source {
   /** `object`: the audit key of an object whose earlier records will be asked for next. */
   record(index: number, object?: string): Promise<LoggedRecord>;
   timeOf(record: LoggedRecord): Promise<number>;
-  /** Oldest first. A source can omit some: callers must compare gap marks with the state, and a missing sighting only makes a gate look absent for longer. */
+  /** Oldest first. A source can omit some: callers must compare gap marks with the state, and a missing sighting or freeze only makes a gate look absent, or a key valid, for longer. */
   search(sought: Sought): Promise<readonly LoggedRecord[]>;
   /** As of the last block or any later one, so callers must ignore what happened after that block. */
   state(keys: readonly string[]): Promise<StateValues['values']>;
