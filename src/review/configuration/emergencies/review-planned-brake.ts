@@ -96,7 +96,7 @@ export function brakeEndWeakening(
 ): string {
   const changes = `changes${brake ? ` of ${stoppedText(brake)}` : ''}`;
   if (resumesMs !== undefined)
-    return `the planned brake/${id} skips one period: it does not stop ${changes} from ${time(untilMs)} until ${time(resumesMs)}`;
+    return `the planned brake/${id} skips one period of ${exactDuration(Math.max(0, resumesMs - untilMs))}: it does not stop ${changes} from ${time(untilMs)} until ${time(resumesMs)}`;
   return `the planned brake/${id} no longer stops ${changes}${untilMs === 0 ? '' : ` from ${time(untilMs)} on`}`;
 }
 

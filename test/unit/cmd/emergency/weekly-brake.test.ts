@@ -111,7 +111,7 @@ test('a rule that does not give the signed periods is shown as false, and the pe
   audited.later(2 * DAY_MS);
   const others = [
     (await world.run('status')).err,
-    (await world.run('proposals', '--all')).out,
+    (await world.run('audit')).out,
     JSON.stringify(await audited.report()),
   ];
   for (const text of [out, ...others]) expect(text).not.toContain('every Fri');
