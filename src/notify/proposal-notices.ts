@@ -1,3 +1,4 @@
+import { END_CAUSES } from '../governance/progress/end-causes.ts';
 import { allOf } from '../codec/english.ts';
 import { chat, chatLink } from '../text/markdown.ts';
 import { command, joined, moment, named, say, words, type Sentence } from '../text/sentence.ts';
@@ -39,19 +40,6 @@ const OUTCOMES: Readonly<Record<string, string>> = {
   revoked: 'has lost its approval',
   stale: 'is out of date, and can no longer be applied',
   failed: 'was approved, but could not take effect',
-};
-
-/** By the code with which a proposal was superseded. */
-const CAUSES: Readonly<Record<string, string>> = {
-  GOVERNANCE_PROPOSED_BY_PERSON: 'a newer proposal contains the same changes',
-  GOVERNANCE_RELEASE_REPLACED: 'a newer release has replaced it',
-  GOVERNANCE_OBJECT_CHANGED: 'another change to the same object came first',
-  GOVERNANCE_INCIDENT_ENDED: 'the incident has ended',
-  GOVERNANCE_BREAK_GLASS_CONTINUED: 'its break-glass was opened again',
-  GOVERNANCE_BREAK_GLASS_REFUNDED: 'one of its changes was not stored',
-  GOVERNANCE_COMMITTEE_CHANGED: 'the voters have changed',
-  GOVERNANCE_POLICY_CHANGED: 'its policy has changed',
-  GOVERNANCE_CONFIG_CONFLICT: 'another vote has changed the same configuration',
 };
 
 export function proposalNotice(
@@ -175,7 +163,7 @@ function aboutProposal(
     unopposed: say`was approved only with frozen keys. If one of them was stolen, or its owner has left the company, reject the proposal by ${end}, or that key may become valid again`,
     unused: say`is approved but not applied, and expires at ${end}`,
   }[eventType];
-  const cause = eventType === 'superseded' ? CAUSES[proposal.endCode] : undefined;
+  const cause = eventType === 'superseded' ? END_CAUSES[proposal.endCode] : undefined;
   const terms = describeRestriction(proposal.grants, (ms) => chat(moment(timeOf(ms)), nowMs), chat);
   const { notBeforeMs, notAfterMs, applier } = proposal.grants ?? {};
   const counts = reader.countsOf(proposal);

@@ -2,6 +2,7 @@ import type { FastifyInstance } from 'fastify';
 import { configNaming, configSentence } from '../client/config-title.ts';
 import { nameAmong } from '../client/sentences/naming.ts';
 import { hasOnlyPasskey, passkeyCap, passkeyRefusal } from '../governance/members/passkeys.ts';
+import { outcomeText } from '../review/proposal/outcome.ts';
 import { describeProposal } from '../review/proposal/proposal-json.ts';
 import { awaitsVoteOf, loadProposal } from '../review/proposal/proposal.ts';
 import { say } from '../text/sentence.ts';
@@ -34,10 +35,11 @@ export function proposalRoutes(app: FastifyInstance, { chain, sessions, reviews,
     const loaded = await loadProposal(reader, id, false);
     const choice = voteOf(loaded.proposal, { org: page.org.name, member })?.choice;
     if ('voted' in query && (choice === 'approve' || choice === 'reject')) {
-      const { state, progress, release } = describeProposal(loaded);
+      const proposal = describeProposal(loaded);
+      const { progress, release } = proposal;
       const waiting = await waitingFor(chain, visitor);
       const nextInRelease = waiting.find((one) => release.includes(one.id))?.id;
-      return show(reply, { kind: 'result', id, choice, state, progress, waiting, nextInRelease });
+      return show(reply, { kind: 'result', id, choice, outcome: outcomeText(proposal), progress, waiting, nextInRelease });
     }
     const { name, url } = page;
     const job = { id, isFull: 'full' in query, member, page: { name, url }, seen: chain.lastSeen.get() };

@@ -176,6 +176,21 @@ describe('ballots', () => {
     expect(await company.proposal(id)).toMatchObject({ state: 'APPROVED' });
   });
 
+  test('the result and the review say that a rejection has ended an unused approval', async () => {
+    const id = await company.refusedChange('revoked');
+    await bob.vote(id);
+    await company.approve('frank', id);
+    expect((await bob.get(`/proposals/${id}?voted`)).text).toContain('is approved');
+    const rejection = bob.touch(await bob.challenge(id, 'reject', 'wrong image'));
+    expect(await bob.post(`/proposals/${id}/ballot`, rejection)).toMatchObject(OK);
+    expect(await company.proposal(id)).toMatchObject({ state: 'APPROVED', unused: 'REVOKED' });
+    for (const path of [`/proposals/${id}?voted`, `/proposals/${id}`]) {
+      const { text } = await bob.get(path);
+      expect(text).toContain('has lost its approval');
+      expect(text).not.toMatch(/proposal is (<b>)?approved|GOVERNANCE_/);
+    }
+  });
+
   test('an approval is stale after any change, while comments cannot prevent a rejection', async () => {
     const id = await company.refusedChange('cache');
     const review = await bob.get(`/proposals/${id}`);

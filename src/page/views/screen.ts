@@ -44,8 +44,8 @@ export interface ResultScreen {
   readonly kind: 'result';
   readonly id: number;
   readonly choice: 'approve' | 'reject';
-  /** The state of the proposal, such as OPEN or APPROVED. */
-  readonly state: string;
+  /** What has become of the proposal, as a sentence. */
+  readonly outcome: Text;
   readonly progress: Text;
   readonly waiting: readonly Waiting[];
   /** A release has one proposal for each cluster, and each needs a ballot. */

@@ -30,19 +30,13 @@ export function waitingView(waiting: readonly Waiting[]): View {
   };
 }
 
-const OUTCOMES: Readonly<Record<string, string>> = {
-  OPEN: 'Your vote is counted. The proposal is still open.',
-  APPROVED: 'Your vote is counted, and the proposal is approved.',
-  REJECTED: 'Your vote is counted, and the proposal is rejected.',
-};
-
-export function resultView({ id, choice, state, progress, waiting, nextInRelease }: ResultScreen): View {
+export function resultView({ id, choice, outcome, progress, waiting, nextInRelease }: ResultScreen): View {
   const title = `You ${choice === 'approve' ? 'approved' : 'rejected'} proposal/${id}`;
   return {
     title,
     body: markup`<div class="card">
         ${headline(choice === 'approve' ? 'done' : 'rejected', title)}
-        <p>${OUTCOMES[state] ?? `The proposal is now ${state.toLowerCase()}.`}</p>
+        <p>Your vote is counted. ${outcome}</p>
         <p class="box">Votes: ${progress}</p>
         ${
           nextInRelease !== undefined &&

@@ -3,6 +3,7 @@ import { approversText } from '../../governance/approvers.ts';
 import { STOP_ENDS, STOP_LEAVES, stopText } from '../../governance/progress/stop.ts';
 import { idOf } from '../../governance/teams/roster.ts';
 import { exactDuration, humanDuration } from '../../text/durations.ts';
+import { outcomeText } from './outcome.ts';
 import type { ProposalJson } from './proposal-json.ts';
 import { sourceText } from './source.ts';
 import { named, say, type Text } from '../../text/sentence.ts';
@@ -221,10 +222,9 @@ function stopFields({ stop, electors }: ProposalJson): readonly Row[] {
 }
 
 function standingText(proposal: ProposalJson, nowMs: number): Text {
-  const { state, execution, progress, deadlineVoting } = proposal;
+  const { state, progress, deadlineVoting } = proposal;
   const ends = deadlineVoting === null ? '' : ` (ends ${left(Date.parse(deadlineVoting) - nowMs)})`;
-  const used = state === 'APPROVED' && execution !== '' ? ` (${execution})` : '';
-  return state === 'OPEN' ? say`Votes: ${progress}${ends}` : say`${stateText(proposal)}${used}. Votes: ${progress}`;
+  return state === 'OPEN' ? say`Votes: ${progress}${ends}` : say`${outcomeText(proposal)} Votes: ${progress}`;
 }
 
 function authorText({ author, authorOrg, authorSignature, electors }: ProposalJson): string {

@@ -157,7 +157,7 @@ test('two colleagues whose keys an operator froze propose her removal, which wai
     .poll(() => must('bob', 'proposals -o json'), { timeout: 30_000 })
     .toContain('1 of 2: bob; waiting for carol or dave');
   await must('dave', 'approve 8 --yes');
-  expect(await must('carol', 'show proposal/8')).toMatch(/APPROVED[^]*alice froze the key of bob/);
+  expect(await must('carol', 'show proposal/8')).toMatch(/is approved[^]*alice froze the key of bob/);
   await must('carol', 'reject 8 --reason stolen --yes');
   expect((await proposing).shown).toContain('rejected in proposal/8, by carol: "stolen"');
   expect(await must('bob', 'members')).toContain('alice');

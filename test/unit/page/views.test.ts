@@ -26,7 +26,7 @@ function screensWith(text: string): readonly Screen[] {
     { kind: 'opening-link' },
     { kind: 'waiting', waiting, version: 'v' },
     reviewOf({ approveRefusal: text }, { heading: { ...draftHeading(), title: text, reason: text } }),
-    { kind: 'result', id: 7, choice: 'approve', state: 'OPEN', progress: text, waiting, nextInRelease: 8 },
+    { kind: 'result', id: 7, choice: 'approve', outcome: text, progress: text, waiting, nextInRelease: 8 },
     { kind: 'enrol', org: text, member: text, by: 'alice', teams: [text], userHandle: 'h' },
     { kind: 'enrolled', member: text, code: 'c' },
     { kind: 'enrolled', member: text, code: 'c', invitation: { id: 9, by: text } },
