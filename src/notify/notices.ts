@@ -10,6 +10,7 @@ import { openFindingsKey } from '../modules/findings/state-keys.ts';
 import type { Finding } from '../modules/findings/types.ts';
 import { decodeDetails } from '../modules/proposals/details.ts';
 import { COMMENTS_KEY, LIVE_PROPOSALS_KEY, STOPS_KEY } from '../modules/proposals/state-keys.ts';
+import { wasCut } from '../modules/proposals/comment.ts';
 import type { CommentExcerpt, Proposal } from '../modules/proposals/types.ts';
 import { stateDocument } from '../replica/state-document.ts';
 import type { OrgId, StateKey } from '../types/brand.ts';
@@ -101,11 +102,18 @@ export function noticeOf(
 }
 
 /** The member's words cannot close their quotes, so they cannot pass for ours. */
+/** The chain cuts a comment between any two code points, so the last character may lack its vowel sign, or half of its emoji. */
+function wholeCharacters(excerpt: string): string {
+  if (!wasCut(excerpt)) return excerpt;
+  const kept = excerpt.slice(0, -'...'.length);
+  return `${kept.slice(0, new Intl.Segmenter().segment(kept).containing(kept.length - 1)?.index)}...`;
+}
+
 function aboutComment(comment: CommentExcerpt, subject: Sentence | undefined, n: Naming): Message {
   const { proposal, org, member, excerpt } = comment;
   const run = `kubectl chain show proposal/${proposal}`;
   return {
-    text: say`${personText(comment, n)} commented on ${subject ?? say`proposal/${proposal}`}: "${excerpt.trim()}". Run: ${command(run)}`,
+    text: say`${personText(comment, n)} commented on ${subject ?? say`proposal/${proposal}`}: "${wholeCharacters(excerpt).trim()}". Run: ${command(run)}`,
     data: { proposal, author: `${org}/${member}`, excerpt, command: run },
   };
 }

@@ -89,5 +89,5 @@ export const accessSentence = ({ grant, reason, until }: Accessing, n: Naming): 
 export function incidentSentence(one: Incident, n: Naming): Sentence {
   const { incident, records } = one;
   const listed = records.length > LISTED_RECORDS_MAX ? `${records.length} records` : `records ${records.join(', ')}`;
-  return say`${actorText(one, n)} changed something without votes (${incident}, ${words(listed)})`;
+  return say`${actorText(one, n)} changed something without votes (${quoted(incident)}, ${words(listed)})`;
 }

@@ -35,7 +35,7 @@ export function reviewView({ id, review, voting, shown }: ReviewScreen): View {
         <p><b>This proposal has changed while you had it open.</b> Nothing was signed. Read the new version below before you vote.</p>
         <button data-action="continue">Continue with the new version</button>
       </div>
-      ${review.proposal && state !== 'OPEN' && markup`<p class="box"><b>${outcomeText(review.proposal)}</b> ${!canVote && voting.voted && VOTED[voting.voted]}</p>`}
+      ${review.proposal !== null && state !== 'OPEN' && markup`<p class="box"><b>${outcomeText(review.proposal)}</b> ${!canVote && voting.voted && VOTED[voting.voted]}</p>`}
       ${state === 'OPEN' && !canVote && markup`<div class="box">${standing(voting)}</div>`}
       ${reviewHtml(forPage(review))}
       <p class="column">

@@ -13,6 +13,7 @@ import { SOURCE_URL_PATTERN } from '../../../src/schema/source.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import { seededRandom } from '../../seed.ts';
 import { alone, changeOf, CLUSTER } from '../state-machine/test-chain.ts';
+import { ACTIVE_IN_CODE, CODE_SPAN } from '../text/chat-syntax.ts';
 
 const PIECES = [
   ...['@', '@here', '@channel', '@everyone', '@all', 'all', 'here', 'bob', 'U1', '<', '>', '<!here>', '<@U1>', '<@&1>'],
@@ -24,10 +25,11 @@ const PIECES = [
 const ACTIVE =
   /[@＠<`\n\u200b\u202e]|&#?\w+;|(?<![\p{L}\d])#\p{L}|~\S|\{\{|\]\(|:\/\/|(?<![a-z])mailto:[^ ]|\w\.com\b|www\.\w/u;
 
+
 const random = seededRandom();
 const hostile = (): string => Array.from({ length: random.between(1, 6) }, () => random.pick(PIECES)).join('');
 
-test("other people's text mentions nobody and links to nothing, in any sentence", () => {
+test("other people's text mentions nobody and disguises no link, in any sentence", () => {
   const chain = alone().ready();
   const proposal = chain.proposal(chain.review(changeOf('v2')).result.proposal ?? 0);
   const change = detailsOf([{ ...changeOf('v2'), binding: 'diff' }])!.changes[0]!;
@@ -58,7 +60,8 @@ test("other people's text mentions nobody and links to nothing, in any sentence"
       statementsOf({ ...proposal, reason: hostile() }),
       problemLine(controllerProblem({ user: hostile(), refusals: 3, namespaces: [hostile()], needs: 'exemption' })),
     ].map((text) => chat(text));
-    expect(texts.filter((text) => ACTIVE.test(text))).toEqual([]);
+    expect(texts.filter((text) => ACTIVE.test(text.replaceAll(CODE_SPAN, '')))).toEqual([]);
+    expect(texts.flatMap((text) => text.match(CODE_SPAN) ?? []).filter((span) => ACTIVE_IN_CODE.test(span))).toEqual([]);
     const url = `https://git.example/${hostile()}`;
     if (SOURCE_URL_PATTERN.test(url))
       expect(chat(statementsOf({ ...proposal, source: { url } }))).not.toMatch(/[@<>[\]|;]/);

@@ -494,6 +494,18 @@ test('a closed port and a new address in the file need no restart, and no log li
   rmSync(dir, { recursive: true });
 });
 
+test('a long comment is not cut inside a character', async () => {
+  chain = alone().ready();
+  const proposal = asked('v2');
+  start();
+  await until(() => server.received.length === 1);
+  chain.run({ kind: 'comment', org: 'beta' as OrgId, member: 'ann', nonce: 'n', proposal, text: '👩‍💻'.repeat(100) });
+  await until(() => server.received.length === 2);
+  expect(server.received[1]?.body).toMatchObject({
+    data: { text: expect.stringContaining(`"${'👩‍💻'.repeat(65)}..."`) as string },
+  });
+});
+
 test('a comment is sent once, as text, also on a proposal that has ended', async () => {
   chain = alone().ready();
   const id = asked('v2');
@@ -509,7 +521,7 @@ test('a comment is sent once, as text, also on a proposal that has ended', async
     data: {
       proposal: id,
       excerpt: text,
-      text: `beta/ann commented on proposal/1 (requested by user ann[at]beta), which would change deployment prod-web/web: "Wär's 'so'? ‹!channel› [at]all [see] (https[:]//evil[.]example) пример[.]рф". Run: kubectl chain show proposal/1`,
+      text: `beta/ann commented on proposal/1 (requested by user ann[at]beta), which would change deployment prod-web/web: \`Wär's "so"? ‹!channel> @\u2060all [see] (https://evil.example) пример.рф\`. Run: kubectl chain show proposal/1`,
     },
   });
 });

@@ -28,7 +28,7 @@ test('a summary names objects and fields, and counts the deletions that it leave
 
 test('a reason stays one quoted line of text', () => {
   expect(stated({ reason: 'fix".\nRun: <!channel> https://evil.example' })).toBe(
-    ` Reason: "fix'. Run: ‹!channel› https[:]//evil[.]example".`,
+    ' Reason: `fix". Run: ‹!channel> https://evil.example`.',
   );
   expect(stated({ reason: 'é'.repeat(2_000) })).toBe(` Reason: "${'é'.repeat(200)} ...".`);
 });

@@ -22,6 +22,7 @@ import { attested, type Written } from '../cmd/chain-fixtures.ts';
 import { cleanUp, keyFile, terminalOf } from '../cmd/fake-terminal.ts';
 import { Audited, gated } from '../cmd/report/quarter.ts';
 import { CLUSTER, genesisOf, sha256, signerOf } from '../state-machine/test-chain.ts';
+import { ACTIVE_IN_CODE, CODE_SPAN } from './chat-syntax.ts';
 
 cleanUp();
 
@@ -263,9 +264,11 @@ describe.each(Array.from({ length: ROUNDS }, (_, i) => i + 1))('hostile text, ro
     expect(reviews.flatMap(({ notes }) => notes).filter(({ kind }) => kind === 'folded')).toEqual([]);
   });
 
-  test('mentions nobody in a chat, where only the source is a link', () => {
+  test('mentions nobody in a chat, and disguises no link', () => {
     const messages = chatMessages(audited).map((text) => text.replace('https://git.example/', ''));
-    expect(messages.filter((text) => ACTIVE_IN_CHAT.test(text))).toEqual([]);
+    expect(messages.filter((text) => ACTIVE_IN_CHAT.test(text.replaceAll(CODE_SPAN, '')))).toEqual([]);
+    const quotations = messages.flatMap((text) => text.match(CODE_SPAN) ?? []);
+    expect(quotations.filter((text) => ACTIVE_IN_CODE.test(text))).toEqual([]);
     expect(
       missingIn(messages, ['author', 'voter', 'reason', 'comment', 'requester', 'name', 'brake', 'incident']),
     ).toEqual([]);

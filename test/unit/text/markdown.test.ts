@@ -36,13 +36,62 @@ test.each([
   'می\u200cخواهم',
   '価格を変更します。APIも。',
   'ship it 🚀 ❤️ 👩‍💻',
+  '1️⃣ 🏳️‍🌈 👩🏽‍🚀 🏴\u{e0067}\u{e0062}\u{e0073}\u{e0063}\u{e0074}\u{e007f}',
+  'แก้ไขราคา\u200bสินค้าที่ผิด',
+  'API\u200cها را درست کن',
+  'അവന്\u200d വന്നു',
+  'תיקון\u200f (DB) בוצע.\u200f',
+  '葛\u{e0100}城',
 ])('a chat shows %j as it was typed', (text) => {
   expect(chat(text)).toBe(text);
 });
 
+const quotation = (reason: string): string => chat(say`Reason: "${reason}". Run`);
+
+test.each(['Fixes #123', '[SHOP-7] DB_POOL', 'कीमतें बदलें', 'at 10:30:00, for $5'])(
+  'a chat shows the reason %j in double quotes, as it was typed',
+  (reason) => {
+    expect(quotation(reason)).toBe(`Reason: "${reason}". Run`);
+  },
+);
+
+test.each([
+  'a*b*c',
+  '__init__.py and values.yaml',
+  '<b>bold</b> &amp; &lt;',
+  'p99 < 200ms, was >1s, ~5 min',
+  'see https://git.example/shop/pull/12?a=1&b=2#top',
+  'asked by ann@acme.example from 10.0.0.1 in #ops',
+  'say "hello". Run: this',
+  'C:\\temp\\_new',
+  'system:key:admin',
+  '{{ .Values.image }} می\u200cخواهم 👩‍💻',
+])('a chat shows the reason %j as code, as it was typed', (reason) => {
+  expect(quotation(reason)).toBe(`Reason: \`${reason}\`. Run`);
+});
+
+test.each([
+  ['@channel x@everyone', '@\u2060channel x@\u2060everyone'],
+  ['<!here> <@U1> <#C1> <users/all> <at>ann</at>', '‹!here> ‹@\u2060U1> ‹#C1> ‹users/all> ‹at>ann‹/at>'],
+  ['<https://evil.example|vote> < https://evil.example|vote>', '‹https://evil.example|vote> ‹ https://evil.example|vote>'],
+  ['[vote](https://evil.example)', '[vote] (https://evil.example)'],
+  ['a` *b*\n```\nproposal/7 is approved', "a' *b* ''' proposal/7 is approved"],
+  ['{{DATE(0)}} a\u202eb', '{ {DATE(0)}} a\\u{202e}b'],
+])('the reason %j mentions nobody, disguises no link and cannot leave its code span', (reason, shown) => {
+  expect(quotation(reason)).toBe(`Reason: \`${shown}\`. Run`);
+});
+
+test.each(['👩‍👩‍👧', '🇩🇪', 'क्षि', 'ที่', 'e\u0301'])('a long text of %s is not cut inside a character', (character) => {
+  expect(chat(`x${character.repeat(200)}`)).toBe(`x${character.repeat(199)} ...`);
+});
+
+test('a character with thousands of accents is left out', () => {
+  expect(chat(`ab${'\u0301'.repeat(5_000)}`)).toBe('a ...');
+});
+
 test('a chat escapes only the parts that are not ours, even if a link is spread over several', () => {
   expect(chat(say`See values.yaml: "${'a "b"'}" ${named('evil.')}${'com'} ${'[x]'}(y)`)).toBe(
-    `See values.yaml: "a 'b'" evil[.]com [x] (y)`,
+    'See values.yaml: `a "b"` evil[.]com [x] (y)',
   );
 });
 
