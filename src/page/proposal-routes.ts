@@ -39,7 +39,15 @@ export function proposalRoutes(app: FastifyInstance, { chain, sessions, reviews,
       const { progress, release } = proposal;
       const waiting = await waitingFor(chain, visitor);
       const nextInRelease = waiting.find((one) => release.includes(one.id))?.id;
-      return show(reply, { kind: 'result', id, choice, outcome: outcomeText(proposal), progress, waiting, nextInRelease });
+      return show(reply, {
+        kind: 'result',
+        id,
+        choice,
+        outcome: outcomeText(proposal),
+        progress,
+        waiting,
+        nextInRelease,
+      });
     }
     const { name, url } = page;
     const job = { id, isFull: 'full' in query, member, page: { name, url }, seen: chain.lastSeen.get() };

@@ -72,7 +72,7 @@ function excerpt(text: string): string {
 const NEEDED_BY_SCRIPTS = [
   /\p{RGI_Emoji}/v,
   // Joiners and variants of a letter, as in Hindi, Malayalam, Mongolian and Japanese names.
-  /(?<=[\p{L}\p{M}\p{S}])(?<!\p{ASCII}|\p{DI})[\u200c\u200d\u180e\p{Variation_Selector}]/v,
+  /(?<=[\p{L}\p{M}\p{S}])(?<!\p{ASCII}|\p{DI})[\p{Join_Control}\u180e\p{Variation_Selector}]/v,
   // Persian puts a joiner before a suffix, even after a Latin word. Arabic and Hebrew use marks for the direction of a word.
   /(?<!\.)[\u200c-\u200f\u061c](?=[\p{sc=Arabic}\p{sc=Hebrew}])|(?<=[\p{sc=Arabic}\p{sc=Hebrew}][.!?]?)[\u200e\u200f](?!\p{L})/v,
   // These scripts have no spaces between their words.

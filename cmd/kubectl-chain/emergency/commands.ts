@@ -41,6 +41,7 @@ export const emergencyCommands: readonly CommandDefinition[] = [
     ],
     flags: (command) =>
       proposalFlags(command)
+        .showHelpAfterError('For a brake that recurs, use --weekly. See `kubectl chain propose brake --help`.')
         .option(
           '-n, --namespace <namespace>',
           'plan the brake only for this namespace; repeat for several (default: all)',

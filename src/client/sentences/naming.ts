@@ -48,4 +48,5 @@ export const ofCluster = (cluster: string, n: Naming): Sentence =>
   n.namesClusters ? say` of cluster ${named(cluster)}` : say``;
 
 /** The quotes keep somebody's words from passing for ours. A single word, such as INC-7, needs none. */
-export const quoted = (text: string): Sentence => (/^[a-z\d]+(?:[-_][a-z\d]+)*$/i.test(text) ? say`${text}` : say`"${text}"`);
+export const quoted = (text: string): Sentence =>
+  /^[a-z\d]+(?:[-_][a-z\d]+)*$/i.test(text) ? say`${text}` : say`"${text}"`;

@@ -18,7 +18,8 @@ export function excerptOf(text: string): string {
   return characters.length > EXCERPT_MAX ? `${characters.slice(0, EXCERPT_MAX - 3).join('')}...` : text;
 }
 
-export const wasCut = (excerpt: string): boolean => excerpt.endsWith('...') && Array.from(excerpt).length === EXCERPT_MAX;
+export const wasCut = (excerpt: string): boolean =>
+  excerpt.endsWith('...') && Array.from(excerpt).length === EXCERPT_MAX;
 
 /**
  * Possible as long as the proposal is in the state, so that an author can answer a rejection. The proposal lists its comments, which proves to a reader

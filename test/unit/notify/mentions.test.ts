@@ -25,7 +25,6 @@ const PIECES = [
 const ACTIVE =
   /[@＠<`\n\u200b\u202e]|&#?\w+;|(?<![\p{L}\d])#\p{L}|~\S|\{\{|\]\(|:\/\/|(?<![a-z])mailto:[^ ]|\w\.com\b|www\.\w/u;
 
-
 const random = seededRandom();
 const hostile = (): string => Array.from({ length: random.between(1, 6) }, () => random.pick(PIECES)).join('');
 
@@ -61,7 +60,9 @@ test("other people's text mentions nobody and disguises no link, in any sentence
       problemLine(controllerProblem({ user: hostile(), refusals: 3, namespaces: [hostile()], needs: 'exemption' })),
     ].map((text) => chat(text));
     expect(texts.filter((text) => ACTIVE.test(text.replaceAll(CODE_SPAN, '')))).toEqual([]);
-    expect(texts.flatMap((text) => text.match(CODE_SPAN) ?? []).filter((span) => ACTIVE_IN_CODE.test(span))).toEqual([]);
+    expect(texts.flatMap((text) => text.match(CODE_SPAN) ?? []).filter((span) => ACTIVE_IN_CODE.test(span))).toEqual(
+      [],
+    );
     const url = `https://git.example/${hostile()}`;
     if (SOURCE_URL_PATTERN.test(url))
       expect(chat(statementsOf({ ...proposal, source: { url } }))).not.toMatch(/[@<>[\]|;]/);

@@ -73,7 +73,10 @@ test.each([
 test.each([
   ['@channel x@everyone', '@\u2060channel x@\u2060everyone'],
   ['<!here> <@U1> <#C1> <users/all> <at>ann</at>', '‹!here> ‹@\u2060U1> ‹#C1> ‹users/all> ‹at>ann‹/at>'],
-  ['<https://evil.example|vote> < https://evil.example|vote>', '‹https://evil.example|vote> ‹ https://evil.example|vote>'],
+  [
+    '<https://evil.example|vote> < https://evil.example|vote>',
+    '‹https://evil.example|vote> ‹ https://evil.example|vote>',
+  ],
   ['[vote](https://evil.example)', '[vote] (https://evil.example)'],
   ['a` *b*\n```\nproposal/7 is approved', "a' *b* ''' proposal/7 is approved"],
   ['{{DATE(0)}} a\u202eb', '{ {DATE(0)}} a\\u{202e}b'],

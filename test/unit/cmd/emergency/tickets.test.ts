@@ -51,7 +51,7 @@ test('tickets are issued by vote, and status shows what is left of them, and who
       ticket: use(chain),
     });
   const { err } = await world.run('status');
-  expect(err).toMatch(/alpha\/ann changed something without votes \(ticket 1.1, records \d+\)/);
+  expect(err).toMatch(/alpha\/ann changed something without votes \("ticket 1.1", records \d+\)/);
   expect(err).toMatch(/warning: the node of alpha admitted two changes with ticket 1.1, .*: see records \d+ and \d+/);
   expect(err).toContain('has 1 of 2 tickets');
 });
