@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import type { Summary } from '../../../cmd/kubectl-chain/audit/report/collect.ts';
+import { COMPANY } from '../../../tools/playground/organisations.ts';
 import { lives, type Act, type Life, type Reach } from '../../life/acts.ts';
 import { live, type Outcome } from '../../life/life.ts';
 import { allFindings, openFindings } from '../harness/findings.ts';
@@ -37,10 +38,13 @@ export function withoutTime({ acts, ...start }: Life): Life {
  * @throws Error with each violation, and the journal.
  */
 export async function play(company: Company, life: Life, periods: Periods): Promise<Outcome> {
+  const since = new Date().toISOString();
   const world = new RealWorld(company, await company.newNamespace(), periods, life.setting);
   const outcome = await live(world, life);
+  const colours = await wrongColours(company, world, life, since);
   await world.ratify();
   const problems = [
+    ...colours,
     ...outcome.violations.map(({ claim, kind, act, detail }) => `act ${act}, ${claim}: ${kind}: ${detail}`),
     ...(await wrongFindings(company, world, life)),
     ...(await drifts(world)),
@@ -64,6 +68,38 @@ async function wrongFindings({ committee }: Company, { namespace }: RealWorld, l
   ];
 }
 
+async function summaryOf(company: Company, ...flags: readonly string[]): Promise<Summary> {
+  const { stdout, shown } = await company.run('alice', ['report', ...flags, '--output=jsonl']);
+  return JSON.parse(stdout.split('\n')[0] ?? shown) as Summary;
+}
+
+/** What the life has left unsettled must colour its own namespace, and nothing that it did may colour another one. */
+async function wrongColours(company: Company, { namespace }: RealWorld, life: Life, since: string): Promise<string[]> {
+  const { committee } = company;
+  const live = await Promise.all((await committee.liveProposals()).map((id) => committee.proposal(id)));
+  const found = (await openFindings(committee.reader)).flatMap(({ objects }) => objects);
+  const unsettled = [
+    ...(live.some(({ config }) => config[0]?.type === 'breakglass-ratify') ? ['break-glass'] : []),
+    ...(found.some((object) => object.namespace === namespace) ? ['finding'] : []),
+  ];
+  const causesIn = async (where: string): Promise<readonly string[]> =>
+    (await summaryOf(company, `--namespace=${where}`, `--since=${since}`)).verdict.causes.map(
+      ({ category }) => category,
+    );
+  const [own, others] = [await causesIn(namespace), await causesIn(COMPANY.governed)];
+  // These are about the whole cluster, and a busy machine can cause them.
+  const shared = [
+    'gap',
+    'unobserved',
+    'incomplete',
+    ...(life.acts.some(({ act }) => act === 'outage') ? ['finding'] : []),
+  ];
+  return [
+    ...unsettled.filter((kind) => !own.includes(kind)).map((kind) => `an unsettled ${kind} does not colour the report`),
+    ...others.filter((kind) => !shared.includes(kind)).map((kind) => `${kind} colours the report of another namespace`),
+  ];
+}
+
 async function drifts(world: RealWorld): Promise<readonly string[]> {
   const problems: string[] = [];
   for (const name of NAMES) {
@@ -80,8 +116,7 @@ async function wrongNumbers(
   { namespace, ownWrites }: RealWorld,
   { stored }: Outcome,
 ): Promise<readonly string[]> {
-  const { stdout, shown } = await company.run('alice', ['report', `--namespace=${namespace}`, '--output=jsonl']);
-  const { governed, bases, withoutSecondPerson } = JSON.parse(stdout.split('\n')[0] ?? shown) as Summary;
+  const { governed, bases, withoutSecondPerson } = await summaryOf(company, `--namespace=${namespace}`);
   const count = (right: string): number => stored.filter((one) => one === right).length;
   const numbers = [
     // The oracle counts only what went through the gate.
