@@ -114,7 +114,12 @@ export class Narrator {
         const gaps = await openZoneGaps(this.#source, scope, cluster, this.#decisions.configuration);
         return [
           ...(gaps ?? []),
-          ...(await openGates(this.#source, scopeUpTo({ ...block, index: leaf, timeMs }), cluster)),
+          ...(await openGates(
+            this.#source,
+            scopeUpTo({ ...block, index: leaf, timeMs }),
+            cluster,
+            this.#decisions.configuration,
+          )),
         ];
       };
       const before = new Set(

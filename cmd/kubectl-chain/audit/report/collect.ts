@@ -332,7 +332,7 @@ export class Report {
       for (const id of judged.flatMap((gap) => gap.handled)) handled.add(`${cluster} ${id}`);
       const outages = judged.map(({ covered }) => covered).filter((span) => span !== undefined);
       blind.push(...observers.gaps(outages), ...judged.map(({ row }) => row));
-      blind.push(...absent.rows, ...openGates(periods, scope, cluster, configuration));
+      blind.push(...absent.rows, ...(await openGates(source, scope, cluster, configuration)));
       this.#problems.push(...absent.problems);
     }
     this.#others.push(...[...blind, ...unrecorded.rows].filter((row) => !isOfOtherCluster(row, configuration, scope)));

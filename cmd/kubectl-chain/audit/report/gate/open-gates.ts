@@ -15,12 +15,13 @@ export async function scopePeriods(source: Source, cluster: string): Promise<rea
 }
 
 /** The times in which observers saw that the installed gate did not cover what the policies require, unless it lacked only other namespaces. */
-export function openGates(
-  periods: readonly ScopePeriod[],
+export async function openGates(
+  source: Source,
   scope: Scope,
   cluster: string,
   configuration: Configuration,
-): readonly Row[] {
+): Promise<readonly Row[]> {
+  const periods = await scopePeriods(source, cluster);
   const lacksOnlyOthers = ([sinceMs, untilMs]: Span): boolean => {
     if (scope.namespace === null && scope.team === null) return false;
     const inPeriod: Span = [Math.max(sinceMs, scope.sinceMs), Math.min(untilMs, scope.untilMs + 1)];
