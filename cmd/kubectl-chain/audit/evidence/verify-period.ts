@@ -15,7 +15,7 @@ import { jsonText } from '../../core/output/json.ts';
 import { isTable, type OutputOptions } from '../../core/output/print.ts';
 import { Report, type Summary } from '../report/collect.ts';
 import { eventsIn, opposedBy, oppositionOf } from '../report/events.ts';
-import { foundText } from '../report/findings.ts';
+import { foundText } from '../report/observed/findings.ts';
 import { headline, lineText } from '../report/headline.ts';
 import { openZoneLimit } from '../report/gate/open-zones.ts';
 import { Progress } from '../report/progress.ts';

@@ -2,11 +2,11 @@ import type { LoggedBlock, LoggedRecord } from '../../../../src/client/log-range
 import type { Finding } from '../../../../src/modules/findings/types.ts';
 import { when } from '../../../../src/review/configuration/change-review.ts';
 import { Admissions } from '../report/admissions.ts';
-import { dataLosses } from '../report/data-losses.ts';
+import { dataLosses } from '../report/observed/data-losses.ts';
 import type { Decisions } from '../report/decisions.ts';
 import { eventsIn, opposedBy, oppositionOf } from '../report/events.ts';
 import { bypassesIn } from '../history/approvals/bypasses.ts';
-import { bypassRow, findingRow, foundText, writesOf } from '../report/findings.ts';
+import { bypassRow, findingRow, foundText, writesOf } from '../report/observed/findings.ts';
 import { openGates } from '../report/gate/open-gates.ts';
 import { openZoneGaps } from '../report/gate/open-zones.ts';
 import { ratificationText, UNKNOWN_AUTHOR, type Row } from '../report/row.ts';

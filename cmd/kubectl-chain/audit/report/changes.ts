@@ -13,7 +13,7 @@ import {
 import { Admissions, type Change } from './admissions.ts';
 import type { Decisions } from './decisions.ts';
 import { NOT_OPENED, type Ratification } from '../history/approvals/ratifications.ts';
-import { Impersonations } from './impersonations.ts';
+import { Impersonations } from './observed/impersonations.ts';
 import { coversPlace, reachesScope } from './places.ts';
 import { RETRY_MS } from '../history/log/retries.ts';
 import { newRow, referenceOf, shortTime, timeText, type Row } from './row.ts';

@@ -1,30 +1,30 @@
-import { findingBeganMs } from '../../../../src/change/index.ts';
-import { timeOf } from '../../../../src/client/time-text.ts';
-import { counted } from '../../../../src/codec/english.ts';
+import { findingBeganMs } from '../../../../../src/change/index.ts';
+import { timeOf } from '../../../../../src/client/time-text.ts';
+import { counted } from '../../../../../src/codec/english.ts';
 import type {
   Finding,
   FindingKind,
   FindingPayload,
   FoundObject,
   FoundReason,
-} from '../../../../src/modules/findings/types.ts';
-import { FINDING_OBJECTS_MAX } from '../../../../src/schema/limits.ts';
-import { qualifiedResource } from '../../../../src/review/cluster/objects.ts';
-import { when } from '../../../../src/review/configuration/change-review.ts';
+} from '../../../../../src/modules/findings/types.ts';
+import { FINDING_OBJECTS_MAX } from '../../../../../src/schema/limits.ts';
+import { qualifiedResource } from '../../../../../src/review/cluster/objects.ts';
+import { when } from '../../../../../src/review/configuration/change-review.ts';
 import {
   bypassesIn,
   objectKeyOf,
   type Bypass,
   type FoundWrite,
   type FoundWrites,
-} from '../history/approvals/bypasses.ts';
-import type { Configuration } from './configuration.ts';
-import type { Decisions } from './decisions.ts';
-import { isOfOtherCluster } from './gate/enforcement.ts';
-import { reachesScope } from './places.ts';
-import { newRow, timeText, UNKNOWN_AUTHOR, type Row } from './row.ts';
-import { coversCluster, isInPeriod, overlapsPeriod, type Scope } from './scope.ts';
-import type { Source } from './source/source.ts';
+} from '../../history/approvals/bypasses.ts';
+import type { Configuration } from '../configuration.ts';
+import type { Decisions } from '../decisions.ts';
+import { isOfOtherCluster } from '../gate/enforcement.ts';
+import { reachesScope } from '../places.ts';
+import { newRow, timeText, UNKNOWN_AUTHOR, type Row } from '../row.ts';
+import { coversCluster, isInPeriod, overlapsPeriod, type Scope } from '../scope.ts';
+import type { Source } from '../source/source.ts';
 
 const REASONS: Readonly<Record<FoundReason, string>> = {
   'no-record': 'written without a record',

@@ -1,9 +1,9 @@
-import { timeOf } from '../../../../src/client/time-text.ts';
-import { LOSSES_KEY } from '../../../../src/modules/gaps/state-keys.ts';
-import type { DataLoss } from '../../../../src/modules/gaps/types.ts';
-import { newRow, timeText, type Row, type SearchedRows } from './row.ts';
-import { overlapsPeriod, type Selection } from './scope.ts';
-import { documentsOf, type Source } from './source/source.ts';
+import { timeOf } from '../../../../../src/client/time-text.ts';
+import { LOSSES_KEY } from '../../../../../src/modules/gaps/state-keys.ts';
+import type { DataLoss } from '../../../../../src/modules/gaps/types.ts';
+import { newRow, timeText, type Row, type SearchedRows } from '../row.ts';
+import { overlapsPeriod, type Selection } from '../scope.ts';
+import { documentsOf, type Source } from '../source/source.ts';
 
 /** The losses that overlap the period, also those recorded after `--as-of`: without them, a lost time would look like a quiet one. */
 export async function dataLosses(source: Source, scope: Selection): Promise<SearchedRows> {

@@ -1,7 +1,7 @@
-import type { Finding } from '../../../../src/modules/findings/types.ts';
-import type { ChangeAttributes } from '../../../../src/types/change.ts';
-import { UNKNOWN_AUTHOR, type Row } from './row.ts';
-import type { Scope } from './scope.ts';
+import type { Finding } from '../../../../../src/modules/findings/types.ts';
+import type { ChangeAttributes } from '../../../../../src/types/change.ts';
+import { UNKNOWN_AUTHOR, type Row } from '../row.ts';
+import type { Scope } from '../scope.ts';
 
 /** An observer reads the audit log within seconds, or when it is back. */
 const REPORTED_WITHIN_MS = 3_600_000;

@@ -1,8 +1,8 @@
-import { when } from '../../../../src/review/configuration/change-review.ts';
-import { newRow, timeText, type Row, type SearchedRows } from './row.ts';
-import { coversCluster, overlapsPeriod, type Scope } from './scope.ts';
-import { GapCount } from './source/gap-count.ts';
-import type { Source } from './source/source.ts';
+import { when } from '../../../../../src/review/configuration/change-review.ts';
+import { newRow, timeText, type Row, type SearchedRows } from '../row.ts';
+import { coversCluster, overlapsPeriod, type Scope } from '../scope.ts';
+import { GapCount } from '../source/gap-count.ts';
+import type { Source } from '../source/source.ts';
 
 /** The start and the end of each gap in the records of the control plane that overlaps the period. A node may record them any time later. */
 export async function recordingGaps(source: Source, scope: Scope): Promise<SearchedRows> {

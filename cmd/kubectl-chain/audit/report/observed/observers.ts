@@ -1,13 +1,13 @@
-import { counted } from '../../../../src/codec/english.ts';
-import { OBSERVER_HEARTBEAT_MS } from '../../../../src/modules/admission/observation.ts';
-import { LEASE_MS } from '../../../../src/modules/admission/reservation.ts';
-import type { ObservationPayload } from '../../../../src/modules/admission/types.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import type { Change } from './admissions.ts';
-import type { Span } from './gate/span.ts';
-import { newRow, timeText, type Row } from './row.ts';
-import { overlapsPeriod, type Scope } from './scope.ts';
-import { TemporaryFile } from './spool.ts';
+import { counted } from '../../../../../src/codec/english.ts';
+import { OBSERVER_HEARTBEAT_MS } from '../../../../../src/modules/admission/observation.ts';
+import { LEASE_MS } from '../../../../../src/modules/admission/reservation.ts';
+import type { ObservationPayload } from '../../../../../src/modules/admission/types.ts';
+import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
+import type { Change } from '../admissions.ts';
+import type { Span } from '../gate/span.ts';
+import { newRow, timeText, type Row } from '../row.ts';
+import { overlapsPeriod, type Scope } from '../scope.ts';
+import { TemporaryFile } from '../spool.ts';
 
 const HEARTBEAT_VALID_MS = 2.5 * OBSERVER_HEARTBEAT_MS;
 /** For each record, two sets of observers with one bit each: those that saw it stored, and those that did not. */
