@@ -64,7 +64,7 @@ test(
     const folder = mkdtempSync(join(playground.layout.dir, 'export-'));
     await chain(null, `export ${period} --out ${folder}`);
     expect(await chain(null, `verify --bundle ${folder} --offline ${period} -o jsonpath={.reason}`)).toMatch(
-      /The controls held in all namespaces .* \(green\)/,
+      /The controls held in cluster .* \(green\)/,
     );
   },
 );

@@ -247,7 +247,7 @@ export class Report {
         .allAt(scope.untilMs)
         .filter(({ spec }) => scope.cluster === null || matchesAnyGlob(spec.clusters, scope.cluster)),
       unenforced,
-      verdict: verdictOf(this.rows(), { since, until, unenforced }, scope),
+      verdict: verdictOf(this.rows(), { since, until, clusters: names, unenforced }, scope),
       refused: changes.refused,
       controlPlaneWrites: changes.controlPlaneWrites,
       version,

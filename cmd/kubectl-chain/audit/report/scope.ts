@@ -149,9 +149,11 @@ export const overlapsPeriod = ({ sinceMs, untilMs }: Selection, fromMs: number, 
 export const coversCluster = ({ cluster }: Selection, name: string): boolean => cluster === null || cluster === name;
 
 /** Completes a sentence such as "The controls held". */
-export function scopeWords({ namespace, team }: Pick<Scope, 'namespace' | 'team'>): string {
-  if (team === null) return `in ${namespace ?? 'all namespaces'}`;
-  return `for the team ${team}${namespace === null ? '' : ` in ${namespace}`}`;
+export function scopeWords({ cluster, namespace, team }: Scope, clusters: readonly string[]): string {
+  if (namespace === null && team === null)
+    return clusters.length === 1 ? `in cluster ${clusters[0]}` : `across ${clusters.length} clusters`;
+  const places = [namespace && `in ${namespace}`, cluster && `in cluster ${cluster}`];
+  return [team && `for the team ${team}`, ...places].filter((part) => part !== null).join(' ');
 }
 
 /** The flags that give this scope again. */

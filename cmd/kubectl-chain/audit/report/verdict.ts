@@ -19,6 +19,7 @@ export interface Verdict {
 interface Period {
   readonly since: string;
   readonly until: string;
+  readonly clusters: readonly string[];
   readonly unenforced: readonly UnenforcedTime[];
 }
 
@@ -37,10 +38,9 @@ export function verdictOf(rows: Iterable<Row>, period: Period, scope: Scope): Ve
     if (row.effect?.harmless === false) doubts.add(`A gap counts against this report: ${row.effect.why}.`);
   }
   const [notes, causes] = [[...doubts, ...when(hasGap, LACKS)], against.all];
-  const where = `${scopeWords(scope)}${scope.cluster === null ? '' : ` of cluster ${scope.cluster}`}`;
   const verdict = (level: Verdict['level'], answer: string): Verdict => ({
     level,
-    title: `${answer} ${where} ${periodWords(period)}`,
+    title: `${answer} ${scopeWords(scope, period.clusters)} ${periodWords(period)}`,
     notes: [...when(level === 'green' && hasGap, BASIS), ...notes],
     causes,
   });

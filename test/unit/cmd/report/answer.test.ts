@@ -2,6 +2,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { periodWords } from '../../../../cmd/kubectl-chain/audit/report/period-words.ts';
+import { decideBy, newestProposal } from '../../modules/committee/company.ts';
+import { ballots, FOUNDERS, PAY, teamOfAlpha } from '../../modules/committee/two-teams.ts';
 import { cleanUp, keyFile } from '../fake-terminal.ts';
 import { DAY_MS } from './quarter.ts';
 import { Teams } from './teams-quarter.ts';
@@ -16,6 +18,10 @@ describe('a month of one company', () => {
   teams.release('blog', 'BLOG-1', 'ci', 'sue');
   teams.emergency('shop', 'sam', 'sam', 'sue');
   for (const image of ['free:1', 'free:2']) teams.change('scratch', 'ann@alpha', image);
+  decideBy(teams.chain, FOUNDERS, teamOfAlpha(teams.chain, 'pay', ...PAY, 'cat'));
+  teams.emergency('pay', 'ian', 'ian', 'joy');
+  teams.chain.propose('alpha', [teams.written('pay', 'ian@alpha').change], { member: 'ian' });
+  ballots(teams.chain, newestProposal(teams.chain), PAY, 'reject');
   teams.later(31 * DAY_MS);
   const { world } = teams;
   const key = ['--key', keyFile(world, 'ann of alpha')];
@@ -24,9 +30,9 @@ describe('a month of one company', () => {
 
   test('begins with the answer', async () => {
     expect((await report('-A')).out.split('\n').slice(0, 4)).toEqual([
-      'The controls held in all namespaces from 1 November to 30 November 2025 (green).',
-      '5 changes: 3 by two people, 1 by one person and a pipeline, 1 in an emergency and ratified.',
-      'Exceptions: 1 break-glass incident.',
+      'The controls held in cluster prod from 1 November to 30 November 2025 (green).',
+      '6 changes: 3 by two people, 1 by one person and a pipeline, 2 in an emergency and ratified.',
+      'Exceptions: 2 break-glass incidents.',
       'Also recorded: 2 writes that needed no approval.',
     ]);
   });
@@ -62,7 +68,7 @@ describe('a month of one company', () => {
     const { out } = await report('-o=html', '--team=shop');
     expect(out).toContain('The controls held for the team shop from');
     expect(out).toContain('class="diff"');
-    expect(out).not.toMatch(/PAY-1|BLOG-1/);
+    expect(out.match(/.{0,80}\b(?:pay|blog|ian)\b.{0,40}/gi)).toBeNull();
   });
 
   test('does not mention what only several companies need', async () => {

@@ -36,7 +36,7 @@ export function* pagePieces(report: Report): Generator<Piece> {
     markup`<meta name="generator" content="kubectl-chain ${summary.version}" />`,
     markup`<meta http-equiv="Content-Security-Policy" content=${policy} />`,
     markup`<meta name="viewport" content="width=device-width, initial-scale=1" />`,
-    markup`<title>Change report, ${summary.chain}, ${scopeWords(summary)} ${periodWords(summary)}</title>`,
+    markup`<title>Change report, ${summary.chain}, ${scopeWords(report.scope, summary.clusters)} ${periodWords(summary)}</title>`,
     ownCode('style', STYLE),
   ]);
   const sections = [

@@ -5,7 +5,7 @@ import { organisationsOf } from '../../../../../src/governance/replicas.ts';
 import type { Trait } from '../../../../../src/types/change.ts';
 import { when } from '../../../../../src/review/configuration/change-review.ts';
 import { anyCompanyLines, deployerLines, placedDeployers } from '../../../../../src/review/coverage/deployers.ts';
-import { concerns } from '../gate/enforcement.ts';
+import { protects } from '../gate/enforcement.ts';
 import { passkeyLines } from '../owners.ts';
 import { shortTime } from '../row.ts';
 import type { Report } from '../collect.ts';
@@ -31,7 +31,7 @@ const AUTHOR_RULES = {
 } as const;
 
 export function policySection({ summary, scope, decisions: { configuration } }: Report): Content {
-  const policies = summary.policies.filter((policy) => concerns(policy, configuration, scope, scope.untilMs));
+  const policies = summary.policies.filter((policy) => protects(policy, configuration, scope, scope.untilMs));
   const voters = organisationsOf(configuration.validatorsAt(scope.untilMs)).map(
     (org) => `${amount(configuration.votesRequired.at(org, scope.untilMs) ?? 1, 'member')} of ${org}`,
   );
