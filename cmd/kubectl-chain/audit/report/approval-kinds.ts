@@ -17,6 +17,7 @@ export const APPROVAL_TEXT = {
   warned: 'under a policy that only warned',
   'emergency-ratified': 'in an emergency and ratified',
   emergency: 'in an emergency and not ratified',
+  'repair-ratified': 'as a repair during an outage and ratified',
   'bypass-ratified': 'bypassing the gate and ratified',
   bypass: 'bypassing the gate and not ratified',
   'no-quorum': 'let in during an outage',
@@ -30,6 +31,7 @@ export const APPROVAL_KINDS = Object.keys(APPROVAL_TEXT) as readonly ApprovalKin
 export function approvalKindOf(row: Row): ApprovalKind | undefined {
   const { type, basis, exception, secondPerson, bypass, unresolved } = row;
   if (type !== 'change' || secondPerson === undefined || isHelmHistory(row)) return undefined;
+  if (row.effect?.harmless === true) return 'repair-ratified';
   if (bypass !== undefined) return bypass.state === 'ratified' && !unresolved ? 'bypass-ratified' : 'bypass';
   if (exception === 'finding') return 'impersonated';
   if (secondPerson) return basis === 'access' ? 'two-people-access' : 'two-people';

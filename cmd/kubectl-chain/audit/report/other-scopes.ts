@@ -51,8 +51,11 @@ export function isVoteElsewhere(
       );
     case 'brake-plan':
       return isOfOtherTeams(scope, configuration, change, { sinceMs: timeMs, untilMs: change.untilMs });
-    default:
-      return false;
+    default: {
+      // A team ratifies its own incidents, under its own policies.
+      const owners = row.policies.map((name) => policies.at(name, timeMs)?.spec.owner ?? team);
+      return owners.length > 0 && !owners.includes(team);
+    }
   }
 }
 

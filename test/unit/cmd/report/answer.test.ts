@@ -32,7 +32,7 @@ describe('a month of one company', () => {
     expect((await report('-A')).out.split('\n').slice(0, 4)).toEqual([
       'The controls held in cluster prod from 1 November to 30 November 2025 (green).',
       '6 changes: 3 by two people, 1 by one person and a pipeline, 2 in an emergency and ratified.',
-      'Exceptions: 2 break-glass incidents.',
+      'Exceptions: 2 break-glass incidents, 1 vote that weakened the rules.',
       'Also recorded: 2 writes that needed no approval.',
     ]);
   });
@@ -76,6 +76,7 @@ describe('a month of one company', () => {
       const { out, err } = await report(`-o=${format}`);
       expect(out + err).not.toMatch(/organisation|witness|\bhook\b|quorum|observer/i);
     }
+    expect((await report('-o=html', '-n=shop')).out).not.toContain('alpha/sam');
   });
 });
 

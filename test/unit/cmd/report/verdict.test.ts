@@ -56,6 +56,7 @@ describe('an ordinary quarter', () => {
       expect.stringContaining('only finding/1, which was ratified'),
     ]);
     const table = await world.run('report', ...flags);
+    expect(summary.byApproval['repair-ratified']).toBe(1);
     expect(table.out).toContain('Exceptions: 1 finding (handled), 2 gaps in the records (harmless)');
     expect(table.out).toContain(`${summary.verdict.title} (green).`);
     for (const note of summary.verdict.notes) expect(table.err).toContain(note);

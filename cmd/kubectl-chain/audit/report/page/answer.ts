@@ -18,8 +18,8 @@ export function answerSection(summary: Summary): Content {
     </div>
     ${otherLines(summary).map((line) => markup`<p>${sentence(line)}</p>`)}
     ${verdict.notes.map((note) => markup`<p class="quiet">${note}</p>`)}
-    <p class="quiet">The controls keep a change out of the cluster until it has the votes that the <a href="#policies">policies</a> require. The report is green unless a change could have passed without these votes.</p>
-    <p class="quiet">This page covers ${shortTime(since)} to ${shortTime(until)}, and shows what was known on ${shortTime(asOf)}. All times are UTC.</p></section>`;
+    <p class="quiet">The controls keep a change out of the cluster until it has the votes that the <a href="#policies">policies</a> require. In an emergency, the votes follow the change. The report is green unless a change could have passed without them.</p>
+    <p class="quiet">This page covers ${shortTime(since)} to ${shortTime(until)} UTC, and shows what was known on ${shortTime(asOf)}. All times below are UTC.</p></section>`;
 }
 
 const sentence = (line: Line): Content => markup`<b>${line.label}</b> ${statement(line)}`;

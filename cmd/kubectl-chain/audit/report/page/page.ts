@@ -17,7 +17,18 @@ import { policySection } from './policies.ts';
 import { SCRIPT } from './script.ts';
 import { exceptionSection, filterOptions, objectionSection } from './sections.ts';
 import { STYLE } from './style.ts';
-import { amount, capitalised, effectOf, GLOSSARY, labelOf, notesOf, placeOf, titleOf, whoOf } from './words.ts';
+import {
+  amount,
+  capitalised,
+  effectOf,
+  GLOSSARY,
+  labelOf,
+  notesOf,
+  placeOf,
+  titleOf,
+  whoOf,
+  withShortNames,
+} from './words.ts';
 import { asTextContent, htmlText, markup, ownCode, type Content } from '../../../../../src/text/html.ts';
 
 /** Whole lines of a report. In a page, a line with the diff may follow that of a row. */
@@ -27,8 +38,8 @@ export type Piece = string | { readonly text: string; readonly row: Row };
 export function* pagePieces(report: Report): Generator<Piece> {
   const { summary } = report;
   const source = (text: string): string => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
-  const groups = new Groups();
-  for (const row of report.listedRows()) groups.add(row, countsAgainst(row, summary));
+  const [groups, orgs] = [new Groups(), report.decisions.configuration.votesRequired.names];
+  for (const row of report.listedRows()) groups.add(withShortNames(row, orgs), countsAgainst(row, summary));
   const policy = `default-src 'none'; script-src ${source(SCRIPT)}; style-src ${source(STYLE)}; base-uri 'none'; form-action 'none'`;
   // The first two lines must stay as every release wrote them, so that `--verify` reaches the version in the third.
   yield '<!doctype html>\n<html lang="en"><head><meta charset="utf-8">\n';
@@ -56,7 +67,7 @@ export function* pagePieces(report: Report): Generator<Piece> {
     ...present.map(([, , content]) => content),
   ]);
   yield '</main>\n<div hidden id="data">\n';
-  for (const row of report.listedRows()) yield { row, text: `${dataLine(shownRow(row))}\n` };
+  for (const row of report.listedRows()) yield { row, text: `${dataLine(shownRow(withShortNames(row, orgs)))}\n` };
   yield `</div>\n${linesOf([ownCode('script', SCRIPT)])}</body></html>\n`;
 }
 

@@ -39,12 +39,14 @@ th:first-child { width: 8em; }
 .listed th:nth-child(3) { width: 12%; }
 .listed th:nth-child(4) { width: 15%; }
 .access th:first-child { width: 16%; }
+.access th:nth-child(2) { width: 38%; }
+.owners th:first-child { width: 16%; }
 .policies th:first-child { width: 17%; }
 td div + div { margin-top: 3px; }
 #table th:nth-child(2) { width: 27%; }
 #table th:nth-child(3) { width: 12%; }
-#table th:nth-child(4) { width: 26%; }
-#table th:nth-child(6) { width: 9%; }
+#table th:nth-child(4) { width: 25%; }
+#table th:nth-child(6) { width: 11%; }
 #table td:nth-child(4) small { display: inline-block; }
 .details { padding: 10px 16px; background: #f8f9fb; }
 pre { margin: 8px 0; padding: 10px 12px; border: 1px solid var(--line); border-radius: 4px; background: #fff; font: 0.9em/1.45 ui-monospace, monospace; white-space: pre-wrap; overflow-wrap: anywhere; }

@@ -1,4 +1,5 @@
 import type { FindingKind } from '../../../../../src/modules/findings/types.ts';
+import { nameAmong } from '../../../../../src/client/sentences/naming.ts';
 import { numberText } from '../progress.ts';
 import { UNKNOWN_AUTHOR, type Exception, type Row } from '../row.ts';
 import { WHAT_HAPPENED } from '../../../../../src/client/sentences/findings.ts';
@@ -84,7 +85,7 @@ export const GLOSSARY: readonly Explained[] = [
     'By two people',
     'At least two people, who may include the author, signed the change before it got in, or a voter approved what another voter had asked for. A pipeline is not a person, and neither is any other key or account that cannot vote. If they granted access for an incident, they approved that access, not each use of it.',
   ],
-  ['Proposal', 'A numbered request for approval. Voters are named as company/person.'],
+  ['Proposal', 'A numbered request for approval.'],
   [
     'Ratified',
     'Accepted by a vote after the change was made. The numbers at the top count only votes within the period.',
@@ -122,6 +123,15 @@ export function titleOf({ exception, operation, object, bypass }: Row): string {
 
 export const placeOf = ({ cluster, namespace }: Row): string =>
   [cluster === '*' ? 'all clusters' : cluster, namespace].filter((part) => part !== '').join(' / ');
+
+/** One company reads `alice` for `acme/alice`, as in its access review. */
+export function withShortNames(row: Row, orgs: readonly string[]): Row {
+  const short = (approvers: Row['approvers']): Row['approvers'] =>
+    approvers.map((one) => ({ ...one, member: nameAmong(orgs, one.member) }));
+  const authors = row.author.split(', ').map((id) => nameAmong(orgs, id));
+  const ratification = row.ratification && { ...row.ratification, approvers: short(row.ratification.approvers) };
+  return { ...row, author: authors.join(', '), approvers: short(row.approvers), ratification };
+}
 
 export const whoOf = ({ author }: Row): string => (author === UNKNOWN_AUTHOR ? 'unknown: the log cannot tell' : author);
 
