@@ -1,5 +1,6 @@
 import { approversText } from '../../../../../src/governance/approvers.ts';
 import { nameAmong } from '../../../../../src/client/sentences/naming.ts';
+import type { Team } from '../../../../../src/types/chain.ts';
 import type { PolicySpec, ResourcePattern, Selector } from '../../../../../src/governance/policy.ts';
 import { organisationsOf } from '../../../../../src/governance/replicas.ts';
 import type { Trait } from '../../../../../src/types/change.ts';
@@ -13,11 +14,6 @@ import type { VotedPolicy } from '../configuration.ts';
 import { divisions, table } from './markup.ts';
 import { amount, capitalised } from './words.ts';
 import { markup, type Content } from '../../../../../src/text/html.ts';
-
-interface NamedTeam {
-  readonly name: string;
-  readonly members: readonly string[];
-}
 
 const BUILT_IN_GROUP = /^[a-z]*$|\.k8s\.io$/;
 const ACTS = { CREATE: 'creating', UPDATE: 'updating', DELETE: 'deleting', CONNECT: 'connecting to' } as const;
@@ -92,7 +88,7 @@ function deployerSentences(spec: PolicySpec): readonly string[] {
 const voteText = ({ since, proposal }: VotedPolicy['origin']): string =>
   `${shortTime(since)}, ${proposal === null ? 'from the start' : `by proposal/${proposal}`}`;
 
-function approversOf({ require }: PolicySpec, teams: readonly NamedTeam[], isSole: boolean): readonly string[] {
+function approversOf({ require }: PolicySpec, teams: readonly Team[], isSole: boolean): readonly string[] {
   const { approvers, excludeAuthor } = require;
   if (approvers === undefined) return [];
   const named = teams.filter(({ name }) => approvers.some((group) => group.teams.includes(name)));
