@@ -48,7 +48,7 @@ export async function report(terminal: Terminal, options: ReportOptions): Promis
   const isBareTable = output === 'table' && options.headers === false;
   await terminal.limitHeapGrowth?.();
   return withSession(terminal, options, async (session) => {
-    const scope = await scopeOf(session, { ...options, all: options.all ?? options.ungovernedDiffs });
+    const scope = await scopeOf(session, { ...options, all: options.all ?? options.ungovernedDiffs ?? false });
     await followCommittee(session);
     const identity = output === 'html' && Number(maxDiffs) > 0 ? await identityIfAny(session, options) : undefined;
     const progress = new Progress(terminal);
