@@ -119,7 +119,7 @@ export class Observers {
     this.#endBlindness(Math.min(this.#scope.untilMs, this.#scope.asOfMs));
     const effect = {
       harmless: true,
-      why: 'observers were away only during a harmless gap',
+      why: 'the cluster was unwatched only during a harmless gap',
     };
     // A change just before an outage is not reported on either.
     const isExplained = ([fromMs, toMs]: Span): boolean =>
