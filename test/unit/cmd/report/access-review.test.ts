@@ -5,6 +5,7 @@ import { timeOf } from '../../../../src/client/time-text.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { ALPHA, company, decideBy } from '../../modules/committee/company.ts';
+import { directoryKey, sync, thaw } from '../../modules/committee/directory.ts';
 import { freeze, newKey, removal, withRoles } from '../../modules/committee/member-keys.ts';
 import { CLUSTER_WIDE, committee, FOUNDERS, owned, PAY, SHOP, teamOfAlpha } from '../../modules/committee/two-teams.ts';
 import { CLUSTER, sha256 } from '../../state-machine/test-chain.ts';
@@ -72,6 +73,37 @@ test('each right that held in the period has its true beginning, its end, and th
   expect(frozenKeys[0]!.since < summary.since).toBe(true);
   // Until a committee was named, every voter was in it.
   expect(rightsOf((await audited.report()).summary, 'sam')).toContain('committee alpha null-1');
+});
+
+test('the rights that come with a Kubernetes user are listed, and the right to repair ends with being on call', async () => {
+  const spec = {
+    clusters: ['*'],
+    match: [{ namespaces: ['web'] }],
+    require: { approvals: 1 },
+    deployers: ['bob@alpha'],
+  };
+  const { genesis } = company(FOUNDERS, { policies: [{ name: 'web', spec }] });
+  const zone = { failClosed: 'governed', recoveryUsers: ['cat@alpha'] } as const;
+  const audited = new Audited(...gated({ ...genesis, clusters: [{ ...genesis.clusters[0]!, ...zone }] }));
+  const { chain } = audited;
+  expect(decideBy(chain.advance(60_000), ['ann', 'bob'], withRoles(chain, 'alpha', 'cat', ['member']))).toBe(
+    'EXECUTED',
+  );
+  audited.later(60_000);
+  const { summary } = await audited.report();
+  expect(rightsOf(summary, 'bob')).toContain('deployer web null-null');
+  expect(rightsOf(summary, 'cat')).toContain(`repair ${CLUSTER} null-1`);
+});
+
+test('a key that the directory froze is listed as that of a leaver, until a vote thaws it', async () => {
+  const { audited } = quarter();
+  const { chain } = audited;
+  expect(decideBy(chain, ['ann', 'bob'], directoryKey())).toBe('EXECUTED');
+  expect(sync(chain.advance(60_000), ['sam'])).toBe('DONE OK');
+  expect(decideBy(chain.advance(60_000), ['ann', 'bob'], thaw(chain, 'sam'))).toBe('EXECUTED');
+  audited.later(60_000);
+  const { frozenKeys } = (await audited.report()).summary.access;
+  expect(frozenKeys.at(-1)).toMatchObject({ member: 'alpha/sam', isLeaver: true, endedBy: 6 });
 });
 
 test('a report knows nothing of the votes after its period', async () => {

@@ -101,11 +101,15 @@ test('a new page and a lost passkey are exceptions, and an invited colleague joi
   acme.decide(teamOfAlpha(acme.chain, 'product', 'eve'));
   acme.lose('bob');
   acme.later(60_000);
-  const { rows } = await acme.report();
+  const { rows, summary } = await acme.report();
   const rowOf = (proposal: number) => rows.find((row) => row.type === 'configuration' && row.proposal === proposal);
   expect(rowOf(1)?.exception).toBe('weakened');
   expect(rowOf(5)).toMatchObject({ exception: null, author: 'alpha/page' });
   expect(rowOf(5)?.notes.join()).toMatch(/invitation that alpha\/ann signed.*alpha\/eve joins team product/);
+  expect(summary.access.rights.filter(({ member }) => member === 'alpha/eve')).toMatchObject([
+    { right: 'role', name: 'member', givenBy: 5 },
+    { right: 'team', name: 'product', givenBy: 5 },
+  ]);
   expect(rowOf(6)?.diff).toContain('- members: [alpha/bob, alpha/eve]');
   expect(rows.filter(({ exception }) => exception === 'frozen-key')).toMatchObject([{ author: 'alpha/bob' }]);
 });
