@@ -42,6 +42,17 @@ export class ProposalCache {
     return ids.flatMap((id) => this.get(id) ?? []);
   }
 
+  /** Loads every proposal of the chain, and returns their ids, oldest first. */
+  async loadAll(): Promise<readonly number[]> {
+    const ids = Array.from({ length: (await this.#endId()) - 1 }, (_, i) => i + 1);
+    await this.load(ids);
+    return ids;
+  }
+
+  async #endId(): Promise<number> {
+    return (this.#end ??= 1 + ((await readDocument(this.#reader, KEY.meta))?.proposals ?? 0));
+  }
+
   /** A proposal that passes the test, and is known to have opened from `sinceMs` to `untilMs`. Ids grow with time, so a bisection finds where to begin. */
   async find(
     sinceMs: number,
@@ -50,7 +61,7 @@ export class ProposalCache {
   ): Promise<Proposal | undefined> {
     const known = this.known.find(test);
     if (known !== undefined) return known;
-    const end = (this.#end ??= 1 + ((await readDocument(this.#reader, KEY.meta))?.proposals ?? 0));
+    const end = await this.#endId();
     let [low, high] = [1, end];
     while (high - low > SEARCHED_AT_ONCE) {
       const middle = Math.floor((low + high) / 2);

@@ -66,8 +66,15 @@ describe('audit', () => {
       'PROPOSAL',
       'WITNESSES',
       'PERSISTED',
+      'SIGNED-WITH',
+      'AUTHOR',
+      'APPROVERS',
+      'RATIFIERS',
+      'APPROVAL',
+      'CHANGE',
+      'REASON',
     ]);
-    expect(lines.slice(1).map((line) => line.slice(2))).toEqual([
+    expect(lines.slice(1).map((line) => line.slice(2, 12))).toEqual([
       ['ci', '<none>', 'UPDATE', 'deployments.apps', 'prod-web', 'web', 'REFUSED', '1', 'alpha,beta', '<none>'],
       ['ann@alpha', 'alpha', 'UPDATE', 'deployments.apps', 'dev', 'web', 'ADMITTED', '<none>', 'alpha,beta', 'yes (1)'],
     ]);
@@ -156,7 +163,9 @@ describe('audit', () => {
     expect(await world.run('audit', 'deploy/none', '-n', 'dev')).toEqual({
       code: 0,
       out: '',
-      err: 'No resources found\nnote: the log has no record at all of deployments.apps/none in namespace dev of cluster prod; check the spelling\n',
+      err: expect.stringMatching(
+        /^No resources found\n.*searched.*\n.*no record at all of deployments.apps\/none/,
+      ) as string,
     });
     expect((await world.run('audit', '99')).code).toBe(1);
   });
@@ -261,7 +270,7 @@ describe('audit of changes that were recorded and never stored', () => {
     expect((await answers()).map(({ index, persisted: word }) => [index, word])).toEqual([[contested, false], [twice, false], [once, null]]); // prettier-ignore
     beside(made.chain, made.node);
     const { out } = await world.run('audit', '-n=dev', '--no-headers');
-    const cells = out.trimEnd().split('\n').map((line) => line.split(/ {3,}/).at(-1)); // prettier-ignore
+    const cells = out.trimEnd().split('\n').map((line) => line.split(/ {3,}/)[11]); // prettier-ignore
     expect(cells).toEqual(['no (2)', 'no (2)', '<unknown>']);
   });
 

@@ -1,33 +1,29 @@
 import type { RecordQuery } from '../../../../src/client/history.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { basisOfResult } from '../../../../src/governance/basis.ts';
 import { namespaceKey, objectKey } from '../../../../src/modules/admission/state-keys.ts';
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
-import { actorsOf, checkProposal, fullActorName, hasActed, oneOf, operationOf, type Actor } from './audit-filters.ts';
+import { actorsOf, fullActorName, oneOf, operationOf, type Actor } from './audit-filters.ts';
 import { notePeriod, periodOf } from './period.ts';
 import { auditTargetOf, type Named } from './audit-target.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
-import { qualifiedResource } from '../../../../src/review/cluster/objects.ts';
 import { type ResourceType } from '../../../../src/client/builtin-resources.ts';
 import { checkNamespace, withScope } from '../../../../src/review/cluster/resource-types.ts';
 import type { KeyOptions, ListOptions } from '../../core/output/options.ts';
 import type { PagerOptions } from '../../core/output/pager.ts';
 import { isTable } from '../../core/output/print.ts';
-import { proposalNumber } from '../../../../src/review/proposal/proposal.ts';
 import { decisions, RECORDED_AS } from '../../../../src/review/records/decisions.ts';
 import { isBookkeeping, shownDecision, type RecordJson } from '../../../../src/review/records/record.ts';
-import { usageError } from '../../../../src/errors/usage-error.ts';
+import { voteFilterOf, type VoteFilter, type VoteOptions } from './vote-filter.ts';
 
-export interface AuditOptions extends ListOptions, KeyOptions, PagerOptions {
+export interface AuditOptions extends ListOptions, KeyOptions, PagerOptions, VoteOptions {
   readonly actor?: string;
   readonly operation?: string;
   readonly decision?: string;
   /** yes, no or unknown. */
   readonly persisted?: string;
-  readonly proposal?: string;
   readonly findings?: boolean;
   readonly since?: string;
   readonly until?: string;
@@ -55,6 +51,10 @@ export interface Query {
   readonly namespace: string | null;
   /** Empty for anybody. */
   readonly actors: readonly Actor[];
+  /** `fits` does not apply this filter, because it needs the proposals. */
+  readonly votes: VoteFilter | undefined;
+  readonly sinceMs: number | null;
+  readonly untilMs: number | null;
   /** `beside`: the lines that were read together with it. */
   readonly fits: (record: RecordJson, beside: readonly RecordJson[]) => boolean;
   readonly coversObject: (object: Named & Pick<RecordJson, 'namespace'>) => boolean;
@@ -79,7 +79,7 @@ export async function queryOf(
   const persisted = oneOf('--persisted', options.persisted, ['yes', 'no', 'unknown']) ?? null;
   checkNamespace(options.namespace);
   const cluster = options.clusterName === undefined ? undefined : await clusterNameOf(session);
-  if (options.proposal !== undefined) await checkProposal(session, proposalNumber(options.proposal));
+  const votes = await voteFilterOf(session, options);
   const actors =
     options.actor === undefined
       ? []
@@ -99,7 +99,6 @@ export async function queryOf(
     (actors.length === 0 || actors.some((actor) => isBy(record, actor))) &&
     (operation === undefined || record.operation === operation) &&
     (decision === undefined || [record.decision, shownDecision(record)].includes(decision)) &&
-    (options.proposal === undefined || String(record.proposal) === proposalNumber(options.proposal)) &&
     (options.findings !== true || (isFinding(record, beside) && !(listsFindings && record.type === 'finding'))) &&
     (persisted === null || (record.decision === 'ADMITTED' && persistedWord(record) === persisted)) &&
     coversTime(Date.parse(record.time));
@@ -107,7 +106,7 @@ export async function queryOf(
   const chain = isListed ? null : await chainOf(session, resource, name, namespace);
   const isShortened =
     (name !== null || isLog) && isTable(options) && !options.all && !options.raw && !isFiltered(options);
-  const hidesControlPlane = isShortened && resource === null && !options.findings && options.proposal === undefined;
+  const hidesControlPlane = isShortened && resource === null && !options.findings && votes === undefined;
   const bounds = {
     ...(sinceMs === null ? {} : { since: String(sinceMs) }),
     ...(untilMs === null ? {} : { until: String(untilMs) }),
@@ -121,6 +120,9 @@ export async function queryOf(
     name,
     namespace,
     actors,
+    votes,
+    sinceMs,
+    untilMs,
     api: indexes.map((index) => ({ ...index, ...bounds })),
     fits,
     coversObject,
@@ -148,7 +150,6 @@ function indexesFor(
   operation: string | undefined,
   decision: string | undefined,
 ): readonly RecordQuery[] {
-  if (options.proposal !== undefined) return [{ proposal: proposalNumber(options.proposal) }];
   if (actors.length > 0) return [...new Set(actors.map(({ name }) => name))].map((actor) => ({ actor }));
   if (decision !== undefined) return [{ decision }];
   // Only an admitted change can be stored.
@@ -186,16 +187,16 @@ async function chainOf(
   };
 }
 
-/** The namespace to search, null for all. Without a type, all namespaces are searched; with a type, that of the kube context, as in kubectl. */
+/** The namespace to search, null for all. Without a type, all namespaces are searched; with a type, that of the kube context, as in kubectl. Somebody who asks for a ticket or an approver may not know where to look, so that searches them all too. */
 function namespaceOf(
   session: Session,
   resource: ResourceType | null,
-  { namespace, allNamespaces }: AuditOptions,
+  { namespace, allNamespaces, reason, approver }: AuditOptions,
 ): string | null {
   if (allNamespaces === true) return null;
   if (resource === null) return namespace ?? null;
   if (!resource.isNamespaced) return null;
-  return namespace ?? session.context.namespace;
+  return namespace ?? ((reason ?? approver) === undefined ? session.context.namespace : null);
 }
 
 export const isFiltered = ({ operation, decision, actor, persisted }: AuditOptions): boolean =>
@@ -219,36 +220,4 @@ function isFinding(record: RecordJson, beside: readonly RecordJson[]): boolean {
 function persistedWord({ persisted }: RecordJson): string {
   if (persisted === null) return 'unknown';
   return persisted ? 'yes' : 'no';
-}
-
-/**
- * Why a list is empty, if a name in the query does not occur in the log. That may be the true answer, so it is a note. Throws CLI_USAGE and
- * CLI_RESOURCE_TYPE if it can only be a mistake.
- */
-export async function whyEmpty(
-  session: Session,
-  { chain, resource, name, namespace, actors }: Query,
-  { actor }: AuditOptions,
-): Promise<readonly string[]> {
-  // Checked only now, because the names of roles and users may contain an asterisk.
-  const pattern = [name, actor].find((text) => text?.includes('*') === true);
-  if (typeof pattern === 'string') throw usageError(`"${pattern}": audit takes exact names, not patterns`);
-  const type = resource === null ? '' : qualifiedResource(resource);
-  // The group of a custom resource has a dot.
-  if (resource?.isCustom === true && !resource.group.includes('.')) throw new ChainError('CLI_RESOURCE_TYPE', { type });
-  const notes =
-    resource?.isCustom === true
-      ? [`audit cannot check whether the type ${type} exists; make sure that it is written as PLURAL.GROUP`]
-      : [];
-  if (actors.length === 1 && actor !== undefined && !(await hasActed(session, actor)))
-    notes.push(`no record has the actor ${actor}; give the full name of a Kubernetes user, or ORG/MEMBER`);
-  if (chain === null) return notes;
-  const { values } = await session.reader.state([chain.latestKey]);
-  const where = namespace === null ? '' : `namespace ${namespace} of `;
-  const what = chain.by === 'object' ? `of ${type}/${name} ` : '';
-  if (values.get(chain.latestKey) === undefined)
-    notes.push(`the log has no record at all ${what}in ${where}cluster ${chain.cluster}; check the spelling`);
-  else if (chain.by === 'namespace' && resource !== null)
-    notes.push(`only ${where}cluster ${chain.cluster} was searched; use -A to search all namespaces`);
-  return notes;
 }

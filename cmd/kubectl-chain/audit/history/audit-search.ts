@@ -1,7 +1,8 @@
 // This file finds the records that `audit` shows, and turns them into lines of output. For one object or one namespace,
 // it follows the links between the records, which proves that none is missing. Any other query uses the node's index.
 // Each record is then still proven to be in the log, but the node could leave some out. Both kinds of search read
-// through src/client/log-reader.ts.
+// through src/client/log-reader.ts. A search by votes reads only the newest records that way, and then follows the
+// leads of vote-leads.ts.
 
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import type { RecordQuery } from '../../../../src/client/history.ts';
@@ -16,6 +17,10 @@ import {
   referenceText,
   type RecordJson,
 } from '../../../../src/review/records/record.ts';
+import { mapConcurrently, READ_AT_ONCE_MAX } from '../../../../src/review/chain/concurrency.ts';
+import { Votes } from './log/vote-facts.ts';
+import { passes, type VoteFilter } from './vote-filter.ts';
+import { leadsFor, rollbackLeads, type Lead } from './vote-leads.ts';
 import { mergeUndecided } from './undecided-lines.ts';
 
 export const LIMIT_MAX = 100_000;
@@ -26,6 +31,11 @@ const PAGE_MAX = 500;
  * through months in which only controllers wrote.
  */
 const SEARCHED_PER_LINE_MAX = 40;
+/** A search by reason or approver reads this much of a namespace's proven history, before it turns to the index. */
+const PROVEN_RECORDS_MAX = 1_000;
+/** The list of one proposal is short, and a node charges for the size of the page that is asked for. */
+const LEAD_PAGE = 25;
+const LEADS_AT_ONCE = 64;
 
 interface Matches {
   readonly lines: readonly RecordJson[];
@@ -34,12 +44,20 @@ interface Matches {
   readonly isChained: boolean;
   readonly hasMore: boolean;
   readonly newest: number;
+  /** The number of proposals that the search needed, and that no node has. */
+  readonly unread?: number;
 }
 
 /** The records and proposals that a search has read, so that printing need not fetch them again. */
 export interface Sources {
   readonly records: Map<number, VerifiedRecord>;
   readonly proposals: ProposalCache;
+  readonly votes: Votes;
+}
+
+export function newSources(reader: ChainReader): Sources {
+  const proposals = new ProposalCache(reader);
+  return { records: new Map(), proposals, votes: new Votes(reader, proposals) };
 }
 
 export type SearchResult = Matches & Sources;
@@ -63,16 +81,73 @@ export async function find(
   options: AuditOptions,
   seen = -1,
 ): Promise<SearchResult> {
-  const sources: Sources = { records: new Map(), proposals: new ProposalCache(reader) };
+  const sources = newSources(reader);
   const search = { ...sources, reader, query, limit, options, seen };
-  if (query.chain !== null) return { ...sources, ...(await findInHistory(search, query.chain)) };
+  const findNewest = (asked: Search): Promise<Matches> =>
+    query.chain === null ? findInLists(asked) : findInHistory(asked, query.chain);
+  if (query.votes === undefined || !hasLeads(search)) return { ...sources, ...(await findNewest(search)) };
+  // One more line shows whether the limit cuts the list.
+  const { lines, hasMore, ...recent } = await findNewest({ ...search, limit: limit + 1 });
+  if (hasMore && lines.length <= limit)
+    return { ...sources, ...(await findByLeads(search, query.votes, recent.newest)) };
+  return { ...sources, ...recent, lines: lines.slice(0, limit), hasMore: lines.length > limit };
+}
+
+/** The history of one object is always read to its end, and so is that of a namespace for `--proposal`, so that they stay proven. */
+function hasLeads({ query: { votes, chain }, limit }: Search): boolean {
+  if (votes === undefined || limit === Infinity) return false;
+  return chain === null || (chain.by === 'namespace' && (votes.reason ?? votes.approvers) !== undefined);
+}
+
+/** Ignores the records after `newest`, because `--follow` goes on from there. */
+async function findByLeads(search: Search, filter: VoteFilter, newest: number): Promise<Matches> {
+  const { reader, query, limit } = search;
+  const { leads, unread } = await leadsFor(reader, search.proposals, filter);
+  const [waiting, witnesses, known] = [[...leads], new Set<number>(), new Set<number>()];
+  let lines: readonly RecordJson[] = [];
+  while (waiting.length > 0) {
+    // Once the list is full, only newer records can still get in, such as repetitions of an old approval.
+    const oldest = lines[limit];
+    const sinceMs = oldest === undefined ? 0 : Date.parse(oldest.time);
+    const lists = await mapConcurrently(waiting.splice(0, LEADS_AT_ONCE), READ_AT_ONCE_MAX, async (lead) => {
+      const records = await recordsOf(search, lead, sinceMs);
+      waiting.push(...rollbackLeads(lead, records));
+      return records;
+    });
+    const unique = new Map(lists.flat().map((record) => [record.index, record]));
+    const fresh = [...unique.values()].filter(
+      ({ index }) => index <= newest && index > (oldest?.index ?? -1) && !known.has(index),
+    );
+    for (const { index } of fresh) known.add(index);
+    if (fresh.length === 0) continue;
+    const selected = (await select(search, fresh, witnesses)).lines;
+    const inScope = selected.filter(({ cluster }) => cluster === (query.chain?.cluster ?? cluster));
+    lines = [...lines, ...inScope].toSorted((a, b) => b.index - a.index);
+  }
+  return { lines: lines.slice(0, limit), leftOut: 0, isChained: false, hasMore: lines.length > limit, newest, unread };
+}
+
+async function recordsOf({ reader, query }: Search, lead: Lead, fromMs: number): Promise<readonly VerifiedRecord[]> {
+  const neededMs = Math.max(fromMs, query.sinceMs ?? 0, lead.sinceMs ?? 0);
+  // The changes of a release lead to its rollback, which may be new enough even if they are not.
+  const since = neededMs <= (lead.rollback?.untilMs ?? -1) ? 0 : neededMs;
+  const until = Math.min(query.untilMs ?? Number.MAX_SAFE_INTEGER, lead.untilMs ?? Infinity);
+  if (since > until) return [];
+  const asked = { ...lead.index, since: String(since), until: String(until), blocks: '1' };
+  const { records, next } = await reader.records({ ...asked, limit: String(LEAD_PAGE) });
+  if (next === null) return records;
+  const rest = await Array.fromAsync(recordPages(reader, { ...asked, limit: String(PAGE_MAX), before: String(next) }));
+  return [...records, ...rest.flatMap((page) => page.records)];
+}
+
+async function findInLists(search: Search): Promise<Matches> {
+  const { query, limit } = search;
   const lists: Matches[] = [];
   for (const api of query.api) lists.push(await findInIndex(search, api));
   // A record with several entries may be in more than one list.
   const unique = new Map(lists.flatMap(({ lines }) => lines.map((line) => [referenceText(line), line])));
   const lines = [...unique.values()].toSorted((a, b) => b.index - a.index);
   return {
-    ...sources,
     lines: lines.slice(0, limit),
     leftOut: lists.reduce((sum, { leftOut }) => sum + leftOut, 0),
     isChained: false,
@@ -84,7 +159,7 @@ export async function find(
 async function findInHistory(search: Search, { by, key, latestKey }: NonNullable<Query['chain']>): Promise<Matches> {
   const { reader, query, limit, options } = search;
   const lengthMax = searchedMax(search);
-  let length = hasPeriod(options) || isFiltered(options) ? LIMIT_MAX : recordsFor(limit);
+  let length = hasPeriod(options) || isFiltered(options) ? Math.min(LIMIT_MAX, lengthMax) : recordsFor(limit);
   const wanted = (read: readonly VerifiedRecord[]): number => {
     if (limit === Infinity) return read.length + (reachesSeen(search, read) ? 0 : PAGE_MAX);
     if (!query.hidesControlPlane || read.length < length || reachesSeen(search, read)) return length;
@@ -119,6 +194,7 @@ async function findInIndex(search: Search, api: RecordQuery): Promise<Matches> {
     searched += page.records.length;
     hasMore = page.next !== null;
     if (lines.length >= limit || reachesSeen(search, page.records)) break;
+    if (hasLeads(search)) break;
     if (query.hidesControlPlane && searched >= searchedMax(search)) break;
   }
   return { lines, leftOut, isChained: false, hasMore, newest };
@@ -129,7 +205,9 @@ const reachesSeen = ({ seen }: Search, records: readonly VerifiedRecord[]): bool
 
 const hasPeriod = ({ since, until }: AuditOptions): boolean => since !== undefined || until !== undefined;
 
-function searchedMax({ query, limit, options }: Search): number {
+function searchedMax(search: Search): number {
+  const { query, limit, options } = search;
+  if (hasLeads(search)) return PROVEN_RECORDS_MAX;
   if (limit === Infinity) return Infinity;
   if (!query.hidesControlPlane || hasPeriod(options)) return LIMIT_MAX;
   return Math.min(LIMIT_MAX, Math.max(4 * PAGE_MAX, SEARCHED_PER_LINE_MAX * limit));
@@ -157,7 +235,7 @@ function isOnlyOfControlPlane({ transaction: { payload } }: VerifiedRecord): boo
 }
 
 async function select(
-  { reader, query, options, proposals, records: kept }: Search,
+  { reader, query, options, proposals, votes, records: kept }: Search,
   records: readonly VerifiedRecord[],
   witnesses?: Set<number>,
 ): Promise<Pick<Matches, 'lines' | 'leftOut'>> {
@@ -167,7 +245,17 @@ async function select(
     options.raw === true
       ? asRecorded(await describeRecords(reader, records), options)
       : mergeUndecided(await describeRecords(reader, decided, records, proposals), records);
-  const fitting = described.filter((record) => query.fits(record, described));
+  let fitting = described.filter((record) => query.fits(record, described));
+  if (query.votes !== undefined) {
+    const byIndex = new Map(records.map((record) => [record.index, record]));
+    const passed: RecordJson[] = [];
+    await votes.prepare(fitting);
+    for (const line of fitting) {
+      const facts = await votes.ofRecord(byIndex.get(line.index) as VerifiedRecord, line);
+      if (passes(query.votes, { ...line, ...facts }, proposals)) passed.push(line);
+    }
+    fitting = passed;
+  }
   const lines = fitting.filter((record) => !query.isLeftOut(record));
   const shown = new Set(lines.map(({ index }) => index));
   for (const record of records) if (shown.has(record.index)) kept.set(record.index, record);

@@ -2,19 +2,18 @@
 // prints them, either in a layout for people or as a table for scripts. It also tells the user whenever the list could
 // not be proven complete.
 
-import { queryOf, whyEmpty, type AuditOptions, type Query } from './audit-query.ts';
-import { asRecorded, find, LIMIT_MAX, type SearchResult } from './audit-search.ts';
+import { queryOf, type AuditOptions, type Query } from './audit-query.ts';
+import { asRecorded, find, LIMIT_MAX, newSources, type SearchResult } from './audit-search.ts';
 import { tolerantReader } from '../../core/chain/tolerant-reader.ts';
 import { withReadSession, type Session } from '../../core/chain/session.ts';
-import { isTable, printList, printOne } from '../../core/output/print.ts';
-import { ProposalCache } from '../../../../src/review/records/proposal-cache.ts';
 import { linesAt, parseReference, recordByIndex, type RecordReference } from '../../core/records/record-reference.ts';
 import { amendmentText, describeRecords, type RecordJson } from '../../../../src/review/records/record.ts';
-import { recordViewOf } from '../../core/records/record-view.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
-import type { Log } from './log/log.ts';
+import { counted } from '../../../../src/codec/english.ts';
+import { whyEmpty } from './empty-answer.ts';
+import { Log } from './log/log.ts';
 import { otherCompanyNote } from './other-company-note.ts';
 import { undecidedNote } from './undecided-lines.ts';
 import { tell } from '../../core/terminal/tell.ts';
@@ -29,18 +28,18 @@ export async function audit(terminal: Terminal, words: readonly string[], option
     const reference = parseReference(first.replace(/^record\//, ''));
     if (reference !== null && words.length > 1)
       throw usageError(`"${words.slice(1).join(' ')}": audit takes only one record number, and nothing after it`);
-    const log = isLog ? new (await import('./log/log.ts')).Log(session, options) : undefined;
+    const log = new Log(session, options, isLog);
     if (reference !== null) return auditOne(session, reference, options, log);
     const query = await queryOf(session, words, options, isLog);
     const limit = limitOf(options);
     const found = await find(session.reader, query, limit, options);
-    const { count, hasMore } = await (log?.print(found, query, limit) ??
-      printTable(session, query, found, options, isFresh));
+    const provenComplete = found.isChained && isFresh && !found.hasMore && !restsOnReports(options);
+    const { count, hasMore } = await log.print(found, query, limit, { provenComplete, truncated: found.hasMore });
     noteAmendments(terminal, found.lines);
     terminal.stderr(undecidedNote(found.lines) + otherCompanyNote(found.lines));
     const notes = [
-      ...completenessNotes({ ...found, hasMore }, count, options, isLog),
-      ...(count + found.leftOut === 0 ? await whyEmpty(session, query, options) : []),
+      ...(count === 0 ? await whyEmpty(session, query, options) : []),
+      ...completenessNotes({ ...found, hasMore }, query, count, options, isLog),
     ];
     for (const note of notes) tell(terminal, `note: ${note}`);
     if (options.follow === true || options.watch === true) await follow(session, query, found, options, log);
@@ -60,15 +59,14 @@ function usesLogLayout(terminal: Terminal, { output, raw, sortBy, headers, diff 
   return diff === true || (terminal.isStdoutTerminal && !asksForTable);
 }
 
-async function auditOne(session: Session, reference: RecordReference, options: AuditOptions, log?: Log): Promise<void> {
+async function auditOne(session: Session, reference: RecordReference, options: AuditOptions, log: Log): Promise<void> {
   const { reader, terminal } = session;
   const record = await recordByIndex(session, reference.index);
-  const proposals = new ProposalCache(reader);
-  const lines = linesAt(asRecorded(await describeRecords(reader, [record], [record], proposals), options), reference);
-  const [only] = lines;
-  if (log !== undefined) await log.printLines(lines, { records: new Map([[record.index, record]]), proposals });
-  else if (only !== undefined && lines.length === 1) await printOne(terminal, options, recordViewOf(lines), only);
-  else await printList(terminal, options, recordViewOf(lines), lines);
+  const sources = newSources(reader);
+  sources.records.set(record.index, record);
+  const described = await describeRecords(reader, [record], [record], sources.proposals);
+  const lines = linesAt(asRecorded(described, options), reference);
+  await log.printLines(lines, sources);
   noteAmendments(terminal, lines);
   terminal.stderr(otherCompanyNote(lines));
 }
@@ -90,22 +88,9 @@ function noteAmendments(terminal: Terminal, lines: readonly RecordJson[]): void 
  */
 const restsOnReports = ({ findings, persisted }: AuditOptions): boolean => findings === true || persisted !== undefined;
 
-async function printTable(
-  session: Session,
-  query: Query,
-  { lines, hasMore, isChained }: SearchResult,
-  options: AuditOptions,
-  isFresh: boolean,
-): ReturnType<Log['print']> {
-  const provenComplete = isChained && isFresh && !hasMore && !restsOnReports(options);
-  await printList(session.terminal, options, recordViewOf(lines), lines, { provenComplete, truncated: hasMore });
-  if (options.findings === true && isTable(options) && options.raw !== true)
-    await (await import('./log/finding-rows.ts')).noteOpenFindings(session, query);
-  return { count: lines.length, hasMore };
-}
-
 function completenessNotes(
-  { leftOut, hasMore, isChained }: SearchResult,
+  { leftOut, hasMore, isChained, unread = 0 }: SearchResult,
+  { chain }: Query,
   count: number,
   options: AuditOptions,
   isLog: boolean,
@@ -118,9 +103,14 @@ function completenessNotes(
     notes.push(
       `only the newest ${count} records are shown${isChained ? ', with none missing in between' : ''}; use --limit to show more`,
     );
+  if (unread > 0) notes.push(`no node has ${counted(unread, 'old proposal')} any more, so they could not be searched`);
   // This list of findings is proven by the chain's state, so it needs none of the warnings below.
   if (isLog && options.findings === true) return notes;
-  if (!isChained)
+  if (!isChained && chain !== null)
+    notes.push(
+      `the history of this namespace is long, so the node's index was searched, which could omit records; for proof, name the object: kubectl chain audit TYPE/NAME`,
+    );
+  else if (!isChained)
     notes.push(
       'a node could omit records from this list; only the history of one object or namespace is proven complete',
     );
@@ -137,7 +127,7 @@ async function follow(
   query: Query,
   found: SearchResult,
   options: AuditOptions,
-  log?: Log,
+  log: Log,
 ): Promise<never> {
   let { newest } = found;
   const tryRead = tolerantReader(session);
@@ -146,11 +136,8 @@ async function follow(
     const next = await tryRead(() => find(session.reader, query, Infinity, options, newest));
     if (next === undefined) return;
     const fresh = next.lines.filter(({ index }) => index > newest);
-    if (log !== undefined) {
-      if ((await tryRead(() => log.print({ ...next, lines: fresh, hasMore: false }, query, Infinity))) === undefined)
-        return;
-    } else if (fresh.length > 0)
-      await printList(session.terminal, { ...options, isContinued: true }, recordViewOf(fresh), fresh);
+    const list = { ...next, lines: fresh, hasMore: false };
+    if ((await tryRead(() => log.print(list, query, Infinity))) === undefined) return;
     session.terminal.stderr(otherCompanyNote(fresh));
     newest = Math.max(newest, next.newest);
   });

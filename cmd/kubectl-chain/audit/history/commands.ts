@@ -8,6 +8,8 @@ export const auditCommands: readonly CommandDefinition[] = [
       'show who changed what, who approved it and why; narrow the list to a TYPE, a TYPE/NAME or the INDEX of one record',
     examples: [
       ['Show the history of a Deployment, with proof that nothing is missing', 'audit deployment/web -n shop'],
+      ['List what was done for a ticket, in all namespaces', 'audit --reason SHOP-7'],
+      ['List what a member approved or ratified this month', 'audit --approver bob --since 30d'],
       ['Show the latest changes in a namespace with their diffs', 'audit -n shop --diff --limit 5'],
       ['List what was refused in the last day', 'audit --decision REFUSED --since 24h'],
       ['List what a member and their Kubernetes users did', 'audit --actor alpha/alice'],
@@ -23,7 +25,9 @@ export const auditCommands: readonly CommandDefinition[] = [
           '--decision <decision>',
           'only this decision: ADMITTED, REFUSED, WARNED (a policy in mode warn would refuse it), ...',
         )
-        .option('--proposal <id>', 'only records of this proposal')
+        .option('--reason <text>', 'only what was done for a reason with these whole words, in any case')
+        .option('--approver <member>', 'only what this [ORG/]MEMBER approved or ratified')
+        .option('--proposal <id>', 'only the records of this proposal, its rollbacks, and what it ratified')
         .option(
           '--persisted <answer>',
           'filter changes by whether a node saw them stored in the cluster: yes, no or unknown',

@@ -31,12 +31,6 @@ export const recordView: View<RecordJson> = {
   ],
 };
 
-const signedWith = { header: 'SIGNED-WITH', cell: ({ passkey }: RecordJson): string => (passkey ? 'passkey' : '') };
-
-/** A list with a ballot of a passkey has one more column. It comes last, so that it moves no column that a script reads. */
-export const recordViewOf = (records: readonly RecordJson[]): View<RecordJson> =>
-  records.some(({ passkey }) => passkey) ? { ...recordView, columns: [...recordView.columns, signedWith] } : recordView;
-
 function persistedCell({ type, decision, persisted, persistedBy, notPersistedBy }: RecordJson): string {
   if (type !== 'mutation' || decision !== 'ADMITTED') return '';
   if (persisted === null) return '<unknown>';

@@ -160,7 +160,7 @@ describe('a typing mistake', () => {
   test.each([
     ['audit -n dve', 'no record at all in namespace dve of cluster prod'],
     ['audit deploy/web', 'no record at all of deployments.apps/web in namespace default of cluster prod'],
-    ['audit cm -n dev', 'only namespace dev of cluster prod was searched'],
+    ['audit cm -n dev', 'searched the records of configmaps in namespace dev of cluster prod'],
     ['audit --actor ann', 'no record has the actor ann'],
     ['audit widget.example.com -A', 'written as PLURAL.GROUP'],
   ])('that may be a valid name gets a note: %s', async (line, note) => {

@@ -199,7 +199,7 @@ test('--follow prints each new change and repair once', async () => {
 test('P9: a pipe and -o keep the table', async () => {
   const audited = released();
   const { out } = await audited.world.run('audit', ...WEB);
-  expect(out).toMatch(/^INDEX +AGE +ACTOR +ORG +OPERATION .* PERSISTED\n.* ADMITTED /);
+  expect(out).toMatch(/^INDEX +AGE +ACTOR +ORG +OPERATION .* PERSISTED .*\n.* ADMITTED /);
   expect((await onScreen(audited, [...WEB, '-o=table'])).out).toBe(out);
   expect((await onScreen(audited, [...WEB, '-o=json', '--diff'])).err).toContain('--diff cannot be combined');
 });

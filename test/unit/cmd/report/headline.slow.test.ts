@@ -94,7 +94,7 @@ describe('in one company', () => {
 
   test("the source of a change is shown as its proposer's statement", async () => {
     const { world } = signedBy(2, 'ann', 'bob');
-    expect((await world.run('audit', '-n=prod-web', '-o=wide')).out).toMatch(/STATED-SOURCE\n.*git.example\/7/);
+    expect((await world.run('audit', '-n=prod-web', '-o=wide')).out).toMatch(/STATED-SOURCE .*\n.*git.example\/7/);
     expect((await world.run('report')).out).toContain(
       "git.example/7?a='b' at cccccccccccc (according to the proposer)",
     );

@@ -127,6 +127,8 @@ test('a step-in is an exception until its real end, and so is each change that t
   release('ann', 'ann', 'joy');
   const end = stepInForPay(chain, 0);
   audited.later(HOUR_MS);
+  const { out } = await audited.world.run('audit', '-n=pay', '-o=json');
+  expect(JSON.parse(out)).toMatchObject({ items: [{ stepIn: null }, { stepIn: { team: 'pay', proposal: stepIn } }] });
   const { summary, rows } = await audited.report();
   const ended = rows.find(({ proposal }) => proposal === end);
   expect(rows.filter(({ exception }) => exception === 'step-in')).toMatchObject([

@@ -30,8 +30,8 @@ test('audit marks the ballot of a passkey on a terminal, in a pipe and in JSON',
   await main({ ...terminalOf(acme.world, written), isStdoutTerminal: true, columns: 200 }, ['audit', '-A']);
   await main({ ...terminalOf(acme.world, written), isStdoutTerminal: true, columns: 200 }, ['audit', `${ballot}`]);
   expect(written.out).toMatch(/bob \[passkey\], cat \(proposal\/2\)[^]*approve \[passkey\]/);
-  expect(await printed('audit', '-A')).toMatch(/ PERSISTED +SIGNED-WITH\n[^]* alpha\/bob .* APPROVE .* passkey\n/);
-  expect(await printed('audit', '-n=shop')).toMatch(/ PERSISTED\n/);
+  expect(await printed('audit', '-A')).toMatch(/ PERSISTED +SIGNED-WITH [^]* alpha\/bob .* APPROVE .* passkey /);
+  expect(await printed('audit', '-n=shop')).toContain(' alpha/bob[passkey],alpha/cat ');
   expect(JSON.parse(await printed('audit', `${ballot}`, '-o=json'))).toMatchObject({ passkey: true });
   expect(JSON.parse(await printed('audit', `${ballot + 2}`, '-o=json'))).not.toHaveProperty('passkey');
 });

@@ -9,6 +9,9 @@ import { fieldWords, isRestart, type ChangedField } from '../../../../../src/cli
 const FIELDS_MAX = 3;
 const VALUE_CHARS_MAX = 60;
 
+/** False for a record that changes no object of a cluster, such as a ballot. */
+export const isChange = ({ digests }: RecordJson): boolean => digests !== null;
+
 /** `deployment/web` inside the namespace `within`, and `deployment shop/web` elsewhere. */
 export function objectWords(
   object: Pick<RecordJson, 'group' | 'resource' | 'namespace' | 'name'>,

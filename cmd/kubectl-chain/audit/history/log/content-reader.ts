@@ -12,10 +12,10 @@ export interface ContentReader {
 
 const LOCKED = 'values are hidden because your key is locked; use --diff to unlock it';
 
-/** A glance at the history never asks for a passphrase or a touch, and never fails for the key. `--diff` and `--key` do. */
-export async function contentReader(session: Session, options: AuditOptions): Promise<ContentReader> {
+/** A glance at the history never asks for a passphrase or a touch, and never fails for the key. Nor does output for scripts. `--diff` and `--key` do. */
+export async function contentReader(session: Session, options: AuditOptions, isLog: boolean): Promise<ContentReader> {
   const { terminal, home, config } = session;
-  if (options.key !== undefined) return { identity: await identityOf(session, options) };
+  if (options.key !== undefined && isLog) return { identity: await identityOf(session, options) };
   if (!hasKey(terminal, config.defaultKey, options))
     return { note: `only members can read ${options.diff ? 'diffs' : 'values'}; use --key to show them` };
   if (options.diff === true) return { identity: await identityOf(session, options) };

@@ -10,9 +10,9 @@ import { describeFinding, openFindings } from '../../../../../src/review/ratific
 import { bypassesIn, listedWrites, type Bypass, type FoundWrite } from '../approvals/bypasses.ts';
 import type { Query } from '../audit-query.ts';
 import { atMost, objectWords } from './change-words.ts';
-import type { LogRow, RowContext } from './row.ts';
+import type { Layout } from './columns.ts';
+import type { AuditRow, RowContext, VoteFacts } from './row.ts';
 import type { Cells } from './wrapped-table.ts';
-import { tell } from '../../../core/terminal/tell.ts';
 import { say, type Text } from '../../../../../src/text/sentence.ts';
 import { findingCommand, isRatifiable } from '../../../../../src/client/sentences/findings.ts';
 
@@ -64,37 +64,37 @@ export function isRelevant(finding: Finding, query: Query): boolean {
   );
 }
 
-export async function bypassRow(context: RowContext, bypass: Bypass): Promise<LogRow> {
-  const { finding, last: object, sameAs } = bypass;
-  const approval = await context.approvals.ofFinding(finding);
+export async function bypassRow(context: RowContext, bypass: Bypass, facts: VoteFacts): Promise<AuditRow> {
+  const { finding, last, sameAs } = bypass;
+  const { group, resource, namespace, name, reason: found } = last;
   // Most histories have no such row, and need not load the code of reviews.
-  const { change, diff } = await (await import('./bypass-content.ts')).bypassContent(context, bypass);
+  const { change, ...diff } = await (await import('./bypass-content.ts')).bypassContent(context, bypass);
   return {
-    index: `finding/${finding.id}`,
-    time: timeOf(object.reportedMs),
-    by: 'unknown',
+    finding: finding.id,
+    found,
+    time: timeOf(last.reportedMs),
     cluster: finding.cluster,
-    object: objectWords(object, context.namespace),
-    change: [...change, WHAT_HAPPENED[object.reason], ...(sameAs === undefined ? [] : [`(same as finding/${sameAs})`])],
-    diff,
-    ...approval,
+    group,
+    resource,
+    namespace,
+    name,
+    ...facts,
+    change: [...change, WHAT_HAPPENED[found], ...(sameAs === undefined ? [] : [`(same as finding/${sameAs})`])],
+    ...diff,
   };
 }
 
 export const FINDING_HEADERS = ['FINDING', 'AGE', 'OBJECTS', 'STATE', 'WHAT HAPPENED'];
 
-export async function findingCells(
-  { session, approvals }: RowContext,
-  finding: Finding,
-  namesCluster: boolean,
-): Promise<Cells> {
+/** `ratified` says in words who has accepted the finding. */
+export function findingCells(finding: Finding, ratified: string, { nowMs, namesCluster }: Layout): Cells {
   const { id, cluster, state, openedMs, objects, detail } = finding;
   const states = { SEEN: 'open, not confirmed', CONFIRMED: 'open', REPAIRED: 'resolved' };
   return [
     [namesCluster ? `${id} in ${cluster}` : String(id)],
-    [ageOf(timeOf(openedMs), session.terminal.nowMs())],
+    [ageOf(timeOf(openedMs), nowMs)],
     objectsOf(finding),
-    [state === 'RATIFIED' ? (await approvals.ofFinding(finding)).approvedBy : states[state]],
+    [state === 'RATIFIED' ? ratified : states[state]],
     finding.kind === 'unattributed' && objects.length > 0
       ? [...new Set(objects.map(({ reason }) => WHAT_HAPPENED[reason]))]
       : [detail],
@@ -109,14 +109,10 @@ function objectsOf(finding: Finding): readonly string[] {
 }
 
 /** The table for programs lists the observers' reports, which have neither the number of a finding nor its objects. */
-export async function noteOpenFindings(session: Session, query: Query): Promise<void> {
-  for (const finding of await findingsFor(session, query, 0))
-    if (isRelevant(finding, query))
-      tell(
-        session.terminal,
-        `note: finding/${finding.id} of cluster ${finding.cluster} is open: ${objectsOf(finding).join(', ')}`,
-      );
-}
+export const openFindingNotes = (findings: readonly Finding[]): readonly string[] =>
+  findings
+    .filter(isOpenFinding)
+    .map((one) => `note: finding/${one.id} of cluster ${one.cluster} is open: ${objectsOf(one).join(', ')}`);
 
 /** For the oldest open finding, because a later one may depend on it; empty if none is open. */
 export function nextStep(findings: readonly Finding[], namesClusters: boolean): readonly Text[] {

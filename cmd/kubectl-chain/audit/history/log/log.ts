@@ -1,14 +1,17 @@
 import { KEY } from '../../../../../src/execution/state-keys.ts';
 import type { Finding } from '../../../../../src/modules/findings/types.ts';
-import type { Session } from '../../../core/chain/session.ts';
 import { documentOf } from '../../../../../src/review/chain/state-documents.ts';
-import { ageOf } from '../../../../../src/text/durations.ts';
-import { printPaged } from '../../../core/output/pager.ts';
 import type { RecordJson } from '../../../../../src/review/records/record.ts';
+import { inline } from '../../../../../src/text/terminal.ts';
+import type { Session } from '../../../core/chain/session.ts';
+import { printPaged } from '../../../core/output/pager.ts';
+import { formatOf, hasRows, isTable, printList, printOne } from '../../../core/output/print.ts';
+import { tell } from '../../../core/terminal/tell.ts';
 import { paintDiff } from '../../../core/terminal/terminal.ts';
 import { isFiltered, type AuditOptions, type Query } from '../audit-query.ts';
 import type { SearchResult, Sources } from '../audit-search.ts';
-import { ApprovalWords } from './approval-words.ts';
+import { passes } from '../vote-filter.ts';
+import { auditView, columnsForPeople, type Layout } from './columns.ts';
 import { contentReader, type ContentReader } from './content-reader.ts';
 import {
   bypassesFor,
@@ -18,17 +21,15 @@ import {
   findingsFor,
   isRelevant,
   nextStep,
+  openFindingNotes,
 } from './finding-rows.ts';
 import { recordRows } from './record-rows.ts';
 import { withoutRetries } from './retries.ts';
-import type { LogRow, RowContext } from './row.ts';
+import type { AuditRow, RowContext } from './row.ts';
+import { NO_VOTE } from './vote-facts.ts';
 import { wrappedRows, type Cells } from './wrapped-table.ts';
-import { tell } from '../../../core/terminal/tell.ts';
-import { inline } from '../../../../../src/text/terminal.ts';
 
 const COLUMNS_DEFAULT = 100;
-/** `show` and `--diff` have the whole reason. */
-const REASON_CHARS_MAX = 120;
 /** With --follow, each round reads the open findings and this many of the newest. */
 const FOLLOWED_FINDINGS = 10;
 
@@ -37,81 +38,130 @@ interface Printed {
   readonly hasMore: boolean;
 }
 
-interface Context extends RowContext {
-  readonly namesCluster: boolean;
-}
-
 const versionOf = ({ cluster, id, state, objects }: Finding): string => `${cluster} ${id} ${state} ${objects.length}`;
 
-/** `audit` as people read it: who changed what, who approved, and why. With --follow, `print` is called for each round. */
+/** Makes the rows of `audit`, and prints them in the requested format. With --follow, `print` is called for each round. */
 export class Log {
   readonly #session: Session;
   readonly #options: AuditOptions;
+  /** True for the layout for people. */
+  readonly #isLog: boolean;
+  readonly #context: RowContext;
   /** A finding is shown again when it has changed. */
   readonly #seenFindings = new Set<string>();
   #contentReader: Promise<ContentReader> | undefined;
   #isContinued = false;
+  #hasHeaders = false;
 
-  constructor(session: Session, options: AuditOptions) {
+  constructor(session: Session, options: AuditOptions, isLog: boolean) {
     this.#session = session;
     this.#options = options;
+    this.#isLog = isLog;
+    this.#context = {
+      session,
+      identity: async () => (await (this.#contentReader ??= contentReader(session, options, isLog))).identity,
+      withDiffs: options.diff === true,
+    };
   }
 
+  /** The lines of one record. */
   async printLines(lines: readonly RecordJson[], sources: Sources): Promise<void> {
-    await this.#write(await recordRows(await this.#context(sources, null), lines, sources), true);
+    const rows = await this.#recordRows(lines, sources);
+    const [only] = rows;
+    if (this.#isLog) await this.#write(rows, { ...(await this.#layout(null)), namesCluster: false });
+    else if (only !== undefined && rows.length === 1)
+      await printOne(this.#session.terminal, this.#options, auditView, only);
+    else await printList(this.#session.terminal, this.#options, auditView, rows);
   }
 
-  async print(found: SearchResult, query: Query, limit: number): Promise<Printed> {
-    const [session, options] = [this.#session, this.#options];
-    // A finding has no actor, operation, decision or proposal for a filter to match.
-    const hasFindings = !isFiltered(options) && options.proposal === undefined;
+  /** `extra` has the fields of the list in JSON. */
+  async print(found: SearchResult, query: Query, limit: number, extra: object = {}): Promise<Printed> {
     // In parallel, so that both connections to the node are open before many contents are requested at once.
-    const [context, all] = await Promise.all([
-      this.#context(found, query.namespace),
-      findingsFor(session, query, this.#isContinued || !hasFindings ? FOLLOWED_FINDINGS : Infinity),
-    ]);
-    const findings = all.filter(
-      (one) => hasFindings && !this.#seenFindings.has(versionOf(one)) && isRelevant(one, query),
-    );
+    const [layout, findings] = await Promise.all([this.#layout(query.namespace), this.#newFindings(found, query)]);
     const printed =
-      options.findings === true && hasFindings
-        ? await this.#printFindings(context, found, findings, limit)
-        : await this.#printHistory(context, found, findings, query, limit);
-    if (printed.count === 0 && !this.#isContinued) session.terminal.stderr('No resources found\n');
+      this.#isLog && this.#options.findings === true && !isFiltered(this.#options)
+        ? await this.#printFindings(layout, found, findings, limit)
+        : await this.#printHistory(layout, found, findings, query, limit, extra);
+    if (printed.count === 0 && this.#isLog && !this.#isContinued) this.#session.terminal.stderr('No resources found\n');
     for (const finding of findings) this.#seenFindings.add(versionOf(finding));
     this.#isContinued = true;
     return printed;
   }
 
+  async #newFindings({ votes, proposals }: Sources, query: Query): Promise<readonly Finding[]> {
+    // A finding has no actor, operation or decision for a filter to match.
+    if (isFiltered(this.#options) || this.#options.raw === true) return [];
+    // Names and custom columns list only records.
+    if (hasRows(formatOf(this.#options.output)) && !isTable(this.#options)) return [];
+    const findings: Finding[] = [];
+    for (const one of await findingsFor(this.#session, query, this.#isContinued ? FOLLOWED_FINDINGS : Infinity)) {
+      if (this.#seenFindings.has(versionOf(one)) || !isRelevant(one, query)) continue;
+      if (query.votes === undefined || passes(query.votes, await votes.ofFinding(one), proposals)) findings.push(one);
+    }
+    return findings;
+  }
+
+  async #recordRows(lines: readonly RecordJson[], sources: Sources): Promise<readonly AuditRow[]> {
+    const isBare = this.#options.raw === true || this.#options.output === 'name';
+    return isBare
+      ? lines.map((line) => ({ ...line, ...NO_VOTE, change: [] }))
+      : recordRows(this.#context, lines, sources);
+  }
+
   async #printHistory(
-    context: Context,
+    layout: Layout,
     found: SearchResult,
     findings: readonly Finding[],
     query: Query,
     limit: number,
+    extra: object,
   ): Promise<Printed> {
+    const [{ reader, terminal }, options] = [this.#session, this.#options];
+    const lines = options.all === true || !this.#isLog ? found.lines : await withoutRetries(reader, found);
+    const recorded = await this.#recordRows(lines, found);
+    const unrecorded = await this.#unrecordedRows(found, findings, query, limit + 1);
+    // Scripts expect each item of a list to be a record, so only tables have both kinds of row in one list.
+    const all = [...recorded, ...(isTable(options) ? unrecorded : [])];
+    const rows = all.toSorted((a, b) => Date.parse(b.time) - Date.parse(a.time)).slice(0, limit);
+    const [namesObject, namesCluster] = [query.chain?.by !== 'object', layout.namesCluster && query.chain === null];
+    if (this.#isLog) await this.#write(rows, { ...layout, namesObject, namesCluster });
+    else if (rows.length + unrecorded.length > 0 || !this.#isContinued) {
+      const cut = unrecorded.length > limit && { truncated: true, provenComplete: false };
+      const fields = { ...extra, ...cut, unrecorded: unrecorded.slice(0, limit) };
+      await printList(terminal, { ...options, isContinued: this.#hasHeaders }, auditView, rows, fields);
+      this.#hasHeaders ||= rows.length > 0;
+    }
+    if (!this.#isLog && options.findings === true && isTable(options)) tell(terminal, ...openFindingNotes(findings));
+    const count = isTable(options) ? rows.length : rows.length + unrecorded.length;
+    return { count, hasMore: found.hasMore || all.length > limit };
+  }
+
+  async #unrecordedRows(
+    found: SearchResult,
+    findings: readonly Finding[],
+    query: Query,
+    limit: number,
+  ): Promise<readonly AuditRow[]> {
     // A cut list must not seem to reach further back than its records do.
     const oldest = found.hasMore ? found.lines.at(-1) : undefined;
     const sinceMs = oldest === undefined ? 0 : Date.parse(oldest.time);
     const shownFindings = findings.filter(({ closedMs }) => (closedMs ?? Infinity) >= sinceMs);
-    const { bypasses: all, cut } = await bypassesFor(this.#session, shownFindings, query);
-    const bypasses = all
-      .filter(({ last }) => last.reportedMs >= sinceMs)
-      .toSorted((a, b) => b.last.reportedMs - a.last.reportedMs);
-    const lines = this.#options.all === true ? found.lines : await withoutRetries(this.#session.reader, found);
-    const rows = [...(await recordRows(context, lines, found))];
-    for (const bypass of bypasses.slice(0, limit)) rows.push(await bypassRow(context, bypass));
-    const shown = rows.toSorted((a, b) => Date.parse(b.time) - Date.parse(a.time)).slice(0, limit);
-    await this.#write(shown, query.chain?.by !== 'object', context.namesCluster && query.chain === null);
+    const { bypasses, cut } = await bypassesFor(this.#session, shownFindings, query);
     for (const { id, objects } of cut)
       this.#session.terminal.stderr(
         `note: finding/${id} lists only its first ${objects.length} objects, so changes may be missing here\n`,
       );
-    return { count: shown.length, hasMore: found.hasMore || lines.length + bypasses.length > limit };
+    const newest = bypasses
+      .filter(({ last }) => last.reportedMs >= sinceMs)
+      .toSorted((a, b) => b.last.reportedMs - a.last.reportedMs);
+    const rows: AuditRow[] = [];
+    for (const bypass of newest.slice(0, limit))
+      rows.push(await bypassRow(this.#context, bypass, await found.votes.ofFinding(bypass.finding)));
+    return rows;
   }
 
   async #printFindings(
-    context: Context,
+    layout: Layout,
     found: SearchResult,
     findings: readonly Finding[],
     limit: number,
@@ -122,54 +172,45 @@ export class Log {
       .toSorted((a, b) => Number(a.closedMs !== null) - Number(b.closedMs !== null))
       .slice(0, limit);
     const cells: Cells[] = [];
-    for (const finding of shown) cells.push(await findingCells(context, finding, context.namesCluster));
+    for (const finding of shown) {
+      const ratified = finding.state === 'RATIFIED' ? (await found.votes.ofFinding(finding)).approval : '';
+      cells.push(findingCells(finding, layout.plain(ratified), layout));
+    }
     if (cells.length > 0) terminal.stdout(this.#table(FINDING_HEADERS, cells).join(''));
     // Double signing, and approved changes that were never stored, are records and have no number.
-    const rows = [...(await recordRows(context, found.lines, found))];
+    const rows = await this.#recordRows(found.lines, found);
     if (cells.length > 0 && rows.length > 0) terminal.stdout('\n');
-    await this.#write(rows, true, context.namesCluster);
-    tell(terminal, ...nextStep(shown, context.namesCluster));
+    await this.#write(rows, layout);
+    tell(terminal, ...nextStep(shown, layout.namesCluster));
     return { count: shown.length + rows.length, hasMore: found.hasMore || findings.length > limit };
   }
 
-  async #context({ proposals }: Sources, namespace: string | null): Promise<Context> {
-    const session = this.#session;
-    const { values } = await session.reader.state([KEY.orgs, KEY.clusters]);
+  async #layout(namespace: string | null): Promise<Layout> {
+    const { reader, terminal } = this.#session;
+    const { values } = await reader.state([KEY.orgs, KEY.clusters]);
+    const [org, ...others] = documentOf(values, KEY.orgs) ?? [];
+    // Unlike `withoutOrg`, this also shortens the names of former members. The company may be called `proposal`.
+    const prefix = new RegExp(`(?<=^| )${RegExp.escape(org ?? '')}/(?!\\d+\\b)`, 'g');
     return {
-      session,
+      nowMs: terminal.nowMs(),
       namespace,
-      approvals: new ApprovalWords(
-        session.reader,
-        proposals,
-        documentOf(values, KEY.orgs) ?? [],
-        session.terminal.nowMs(),
-      ),
-      identity: async () => (await (this.#contentReader ??= contentReader(session, this.#options))).identity,
-      withDiffs: this.#options.diff === true,
       namesCluster: (documentOf(values, KEY.clusters) ?? []).length > 1,
+      namesObject: true,
+      withDiffs: this.#context.withDiffs,
+      plain: (text) => (others.length === 0 ? text.replace(prefix, '') : text),
     };
   }
 
-  async #write(rows: readonly LogRow[], namesObject: boolean, namesCluster = false): Promise<void> {
+  async #write(rows: readonly AuditRow[], layout: Layout): Promise<void> {
     if (rows.length === 0) return;
     const { terminal } = this.#session;
     const { diff = false, pager = true, follow, watch } = this.#options;
-    const shortened = (text: string): string =>
-      diff || text.length <= REASON_CHARS_MAX ? text : `${text.slice(0, REASON_CHARS_MAX).toWellFormed()}...`;
-    const columns: Readonly<Record<string, (row: LogRow) => readonly string[]>> = {
-      INDEX: ({ index }) => [index],
-      AGE: ({ time }) => [ageOf(time, terminal.nowMs())],
-      BY: ({ by }) => [by],
-      ...(namesCluster && { CLUSTER: ({ cluster }) => [cluster] }),
-      ...(namesObject && { OBJECT: ({ object }) => [object] }),
-      CHANGE: ({ change }) => change,
-      'APPROVED BY': ({ approvedBy }) => [approvedBy],
-      REASON: ({ reason }) => [shortened(reason)],
-    };
+    const columns = columnsForPeople(layout);
     const cells = rows.map((row) => Object.values(columns).map((cell) => cell(row)));
     const [header = '', ...texts] = this.#table(Object.keys(columns), cells);
     const entries = rows.map(
-      (row, i) => `${texts[i]}${row.diff.length === 0 ? '' : `${paintDiff(terminal, row.diff.map(inline))}\n`}`,
+      ({ diff: lines = [] }, i) =>
+        `${texts[i]}${lines.length === 0 ? '' : `${paintDiff(terminal, lines.map(inline))}\n`}`,
     );
     await printPaged(terminal, { pager: pager && diff && !follow && !watch }, 'stdout', header + entries.join(''));
     const { note } = (await this.#contentReader) ?? {};

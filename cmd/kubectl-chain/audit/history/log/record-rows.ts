@@ -4,67 +4,59 @@ import { configNaming, configTitle } from '../../../../../src/client/config-titl
 import { someOf } from '../../../../../src/codec/english.ts';
 import { mapConcurrently } from '../../../../../src/review/chain/concurrency.ts';
 import { diffOrReason, fetchBody } from '../../../../../src/review/records/bodies.ts';
-import { referenceText, type RecordJson } from '../../../../../src/review/records/record.ts';
+import type { RecordJson } from '../../../../../src/review/records/record.ts';
 import { orUndefined } from '../../../../../src/errors/or-undefined.ts';
 import type { Sources } from '../audit-search.ts';
-import { changeWords, hasValues, objectWords } from './change-words.ts';
-import type { LogRow, RowContext } from './row.ts';
-import { shortUser } from '../../../../../src/governance/accounts.ts';
+import { changeWords, hasValues, isChange } from './change-words.ts';
+import type { AuditRow, RowContext } from './row.ts';
 
 /** Requests that start together share the question for the node's certificate. */
 const BODIES_AT_ONCE = 50;
 
-const isChange = ({ digests }: RecordJson): boolean => digests !== null;
+interface Fetched {
+  readonly body?: VerifiedBody | undefined;
+  readonly diff?: readonly string[];
+}
 
 /** One row for each line. */
 export async function recordRows(
   context: RowContext,
   lines: readonly RecordJson[],
   sources: Sources,
-): Promise<readonly LogRow[]> {
+): Promise<readonly AuditRow[]> {
   const recordAt = ({ index }: RecordJson) => sources.records.get(index) as VerifiedRecord;
-  await sources.proposals.load(
-    lines.flatMap(({ decision, type, proposal, grant }) =>
-      decision === 'ADMITTED' || type === 'proposal' ? [proposal ?? [], grant?.proposal ?? []].flat() : [],
-    ),
-  );
-  const contents = await mapConcurrently(lines, BODIES_AT_ONCE, async (line) => {
-    const { body, diff } = await contentOf(context, line, recordAt(line));
-    const lost = line.persisted === false ? ['(never stored)'] : [];
-    return { line, diff, change: isChange(line) ? [...changeWords(line, body), ...lost] : [eventWords(line, sources)] };
+  await sources.votes.prepare(lines);
+  const probes = new Map<string, Promise<Fetched>>();
+  const fetched = await mapConcurrently(lines, BODIES_AT_ONCE, async (line): Promise<Fetched> => {
+    const fetch = (): Promise<Fetched> => contentOf(context, line, recordAt(line));
+    if (context.withDiffs) return fetch();
+    if (line.type !== 'mutation' || !hasValues(line)) return {};
+    if (line.proposal !== null || line.code !== 'OK') return fetch();
+    // Nodes usually keep no values of ungoverned writes, so we ask for the rest only if the first of its kind has some.
+    const kind = [line.cluster, line.namespace, line.resource, line.actor].join(' ');
+    const probe = probes.get(kind);
+    if (probe === undefined) return probes.getOrInsertComputed(kind, fetch);
+    return (await probe).body === undefined ? {} : fetch();
   });
-  const rows: LogRow[] = [];
-  for (const { line, diff, change } of contents) {
-    const { time, cluster, actor, reason, decision } = line;
-    const { payload } = recordAt(line).transaction;
-    const approval = isChange(line)
-      ? await context.approvals.ofChange(recordAt(line), line)
-      : { approvedBy: ['DONE', 'RECORDED'].includes(decision) ? '' : decision.toLowerCase(), reason };
-    rows.push({
-      index: referenceText(line),
-      time,
-      by: 'node' in payload ? shortUser(actor) : context.approvals.person(`${payload.org}/${payload.member}`),
-      cluster,
-      object:
-        !isChange(line) && line.proposal !== null ? `proposal/${line.proposal}` : objectWords(line, context.namespace),
-      change,
-      diff,
-      ...approval,
-    });
+  const rows: AuditRow[] = [];
+  for (const [i, line] of lines.entries()) {
+    const { body, diff } = fetched[i] ?? {};
+    const lost = line.persisted === false ? ['(never stored)'] : [];
+    const change = isChange(line) ? [...changeWords(line, body), ...lost] : [eventWords(line, sources)];
+    rows.push({ ...line, ...(await sources.votes.ofRecord(recordAt(line), line)), change, ...(diff && { diff }) });
   }
   return rows;
 }
 
 async function contentOf(
-  context: RowContext,
+  { session, withDiffs, identity: openKey }: RowContext,
   line: RecordJson,
   { leaf, transaction: { payload } }: VerifiedRecord,
-): Promise<{ readonly body?: VerifiedBody | undefined; readonly diff: readonly string[] }> {
-  const { session, withDiffs } = context;
-  if (payload.kind !== 'mutation' || !(withDiffs || hasValues(line))) return { diff: [] };
-  const identity = await context.identity();
-  if (identity === undefined) return { diff: [] };
-  if (!withDiffs) return { body: await fetchBody(session, identity, payload.attestation).catch(orUndefined), diff: [] };
+): Promise<Fetched> {
+  if (payload.kind !== 'mutation') return {};
+  const identity = await openKey();
+  if (identity === undefined) return {};
+  if (!withDiffs) return { body: await fetchBody(session, identity, payload.attestation).catch(orUndefined) };
   const { body, diff, missing } = await diffOrReason(
     session,
     identity,

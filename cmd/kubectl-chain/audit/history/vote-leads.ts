@@ -1,0 +1,100 @@
+// No index of a node leads from a reason or an approver to a record. But every proposal is in the state or in the
+// archive, and there are far fewer proposals than records. This file uses them to name the short lists of the index
+// that have all records which may pass a `VoteFilter`.
+
+import { recordOf, type VerifiedRecord } from '../../../../src/client/answer.ts';
+import type { RecordQuery } from '../../../../src/client/history.ts';
+import type { ChainReader } from '../../../../src/client/reader.ts';
+import { KEY } from '../../../../src/execution/state-keys.ts';
+import { changesOf } from '../../../../src/ledger/audit-index.ts';
+import { incidentsIn } from '../../../../src/modules/emergency/holders.ts';
+import { breakGlassKey } from '../../../../src/modules/emergency/state-keys.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import { listedDocuments } from '../../../../src/review/chain/state-documents.ts';
+import type { ProposalCache } from '../../../../src/review/records/proposal-cache.ts';
+import { auditKey } from '../../../../src/schema/audit-keys.ts';
+import { LATE_USE_MS } from './log/vote-facts.ts';
+import { hasBallotOf, mentions, reasonsOf, type VoteFilter } from './vote-filter.ts';
+
+/** A brake stops the clock of a rollback, so we look for one this long after its time would have ended. */
+const BRAKED_MS = 31 * 86_400_000;
+/** These transactions have a text that is in no proposal. */
+const KINDS_WITH_REASON = ['breakglass', 'brake', 'comment', 'data-loss', 'dispute'];
+
+interface Period {
+  readonly sinceMs: number;
+  readonly untilMs: number;
+}
+
+/** One list of the node's index, within a period. */
+export interface Lead extends Partial<Period> {
+  readonly index: RecordQuery;
+  /** When the changes in this list may have been rolled back. */
+  readonly rollback?: Period;
+}
+
+/** The lists of proposals come first, the newest at the top. `unread` counts the proposals that no node has. */
+export async function leadsFor(
+  reader: ChainReader,
+  proposals: ProposalCache,
+  filter: VoteFilter,
+): Promise<{ readonly leads: readonly Lead[]; readonly unread: number }> {
+  const all = filter.proposal === undefined ? await proposals.loadAll() : [filter.proposal];
+  const read = await proposals.load(all);
+  // Every row of --approver has that ballot, whereas its reason may be that of another vote, such as its rollback's.
+  const isLead = (proposal: Proposal): boolean =>
+    filter.proposal !== undefined ||
+    (filter.reason === undefined ? hasBallotOf(filter, proposal) : mentions(filter, textsOf(proposal)));
+  const found = read.filter(isLead).toReversed();
+  const leads: Lead[] = found.map((proposal) => ({
+    index: { proposal: String(proposal.id) },
+    // The approvers of a release have not approved the content that its rollback brings back.
+    ...(proposal.grants && (filter.reason ?? filter.proposal) !== undefined && { rollback: rollbackPeriod(proposal) }),
+  }));
+  if (filter.proposal !== undefined && found.length === 0) leads.push({ index: { proposal: String(filter.proposal) } });
+  const named = found.flatMap(({ config }) =>
+    config.flatMap((one) =>
+      one.type === 'breakglass-ratify' ? one.uses : one.type === 'amendment-put' ? [one.record] : [],
+    ),
+  );
+  if (filter.reason !== undefined && filter.proposal === undefined) {
+    leads.push(...KINDS_WITH_REASON.map((kind) => ({ index: { kind } })));
+    const incidents = (await listedDocuments(reader, KEY.orgs, breakGlassKey)).flatMap(incidentsIn);
+    named.push(...incidents.flatMap(({ incident, uses }) => (mentions(filter, [incident]) ? uses : [])));
+  }
+  return { leads: [...leads, ...(await around(reader, named))], unread: all.length - read.length };
+}
+
+/** Everything that a row of this proposal may show as its reason. */
+const textsOf = (proposal: Proposal): readonly string[] => [
+  ...reasonsOf(proposal),
+  ...[...proposal.votes, ...(proposal.laterVotes ?? [])].map(({ reason }) => reason),
+  ...proposal.config.flatMap((change) => (change.type === 'amendment-put' ? [change.text] : [])),
+  proposal.source?.url ?? '',
+];
+
+const objectsIn = ({ transaction }: VerifiedRecord): readonly string[] =>
+  changesOf(transaction.payload).map(auditKey.object);
+
+function rollbackPeriod({ openedMs, deadlineExecutionMs, executionMs, rollbackMs = executionMs }: Proposal): Period {
+  return { sinceMs: openedMs, untilMs: (deadlineExecutionMs ?? openedMs) + executionMs + rollbackMs + BRAKED_MS };
+}
+
+/** The index lists a rollback under the approval that comes back, so we look for it in the histories of the release's objects. */
+export function rollbackLeads({ rollback }: Lead, records: readonly VerifiedRecord[]): readonly Lead[] {
+  if (rollback === undefined) return [];
+  const objects = records.filter(({ leaf }) => leaf.result.decision === 'ADMITTED').flatMap(objectsIn);
+  return [...new Set(objects)].map((object) => ({ index: { object }, ...rollback }));
+}
+
+/** The lists with these records. A ratification names only the first record of a change, and its decision may come a little later. */
+async function around(reader: ChainReader, indexes: readonly number[]): Promise<readonly Lead[]> {
+  const leaves = await reader.leaves([...new Set(indexes)]);
+  const records = leaves.flatMap((leaf) => (leaf.decoded.kind === 'transaction' ? [recordOf(leaf)] : []));
+  const times = await reader.times(records);
+  return records.map((record) => {
+    const [[object], sinceMs] = [objectsIn(record), times.get(record.leaf.height) ?? 0];
+    const index: RecordQuery = object === undefined ? { kind: record.transaction.payload.kind } : { object };
+    return { index, sinceMs, untilMs: sinceMs + LATE_USE_MS };
+  });
+}
