@@ -70,8 +70,14 @@ export class StepIns {
   }
 
   #wasInTeam(vote: Vote, team: string, timeMs: number): boolean {
-    const { change } = this.#lastAt(timeMs, (one) => one.type === 'team-put' && one.name === team) ?? {};
-    return change?.type === 'team-put' && change.members.includes(idOf(vote));
+    // Somebody who is invited by a link joins its teams without a change of the team.
+    const isJoining = (one: ConfigChange): boolean =>
+      one.type === 'member-put' &&
+      `${one.org}/${one.member.name}` === idOf(vote) &&
+      one.invitation?.link.teams.includes(team) === true;
+    const isTeam = (one: ConfigChange): boolean => one.type === 'team-put' && one.name === team;
+    const { change } = this.#lastAt(timeMs, (one) => isTeam(one) || isJoining(one)) ?? {};
+    return change !== undefined && (change.type !== 'team-put' || change.members.includes(idOf(vote)));
   }
 
   /** The last such change of the configuration that had come into force by then. */
