@@ -159,7 +159,8 @@ async function findInLists(search: Search): Promise<Matches> {
 async function findInHistory(search: Search, { by, key, latestKey }: NonNullable<Query['chain']>): Promise<Matches> {
   const { reader, query, limit, options } = search;
   const lengthMax = searchedMax(search);
-  let length = hasPeriod(options) || isFiltered(options) || hasLeads(search) ? Math.min(LIMIT_MAX, lengthMax) : recordsFor(limit);
+  let length =
+    hasPeriod(options) || isFiltered(options) || hasLeads(search) ? Math.min(LIMIT_MAX, lengthMax) : recordsFor(limit);
   const wanted = (read: readonly VerifiedRecord[]): number => {
     if (limit === Infinity) return read.length + (reachesSeen(search, read) ? 0 : PAGE_MAX);
     if (!query.hidesControlPlane || read.length < length || reachesSeen(search, read)) return length;
