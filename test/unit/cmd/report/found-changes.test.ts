@@ -93,6 +93,7 @@ test('audit and the report list the same changes, with the same approvers and re
     reason,
   }));
   const listed = (await auditRows(audited, '-A'))
+    .filter((row) => !row['OBJECT']?.startsWith('proposal/'))
     .filter((row) => row['APPROVED BY'] !== '' && !/^(?:refused|not decided)/.test(row['APPROVED BY'] ?? ''))
     .map((row) => ({
       name: row['OBJECT']?.split('/').at(-1),

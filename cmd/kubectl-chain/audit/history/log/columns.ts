@@ -17,8 +17,10 @@ const indexOf = (row: RecordJson | Unrecorded): string =>
 
 /** Nobody gave a reason for a change that was not admitted, so its row says why it was not. */
 function reasonCell(row: AuditRow): string {
-  if ('finding' in row || !isChange(row) || ['ADMITTED', 'RECORDED'].includes(row.decision) || row.reason !== '')
-    return row.reason;
+  if ('finding' in row || !isChange(row)) return row.reason;
+  // The cell for the approval already says NO-QUORUM.
+  if (row.decision === 'RECORDED') return '';
+  if (row.decision === 'ADMITTED' || row.reason !== '') return row.reason;
   if (row.decision === 'WAITING') return 'a witness is missing';
   return row.code === 'GOVERNANCE_VOTES_REQUIRED' ? 'needed votes' : row.code;
 }

@@ -12,7 +12,7 @@ import { Ballots } from '../../../core/records/ballots.ts';
 import type { ProposalCache } from '../../../../../src/review/records/proposal-cache.ts';
 import type { RecordJson } from '../../../../../src/review/records/record.ts';
 import { approvalOf, type VoteSource } from '../approvals/approval.ts';
-import { approversOf, authorOf, type Approver } from '../approvals/approvers.ts';
+import { approversOf, authorOf, reasonOf, type Approver } from '../approvals/approvers.ts';
 import {
   isAboutFinding,
   openUses,
@@ -75,7 +75,7 @@ export class Votes {
     // A change of the configuration has no record but its proposal, so that row names who approved it.
     if (proposal?.kind === 'configuration' && proposal.state === 'EXECUTED') {
       const approvers = approversOf(proposal);
-      return { ...NO_VOTE, author: authorOf(proposal), approvers, approval: namesOf(approvers), reason };
+      return { ...NO_VOTE, author: authorOf(proposal), approvers, approval: namesOf(approvers), reason: reasonOf(proposal) };
     }
     return { ...NO_VOTE, approval: ['DONE', 'RECORDED'].includes(decision) ? '' : decision.toLowerCase(), reason };
   }
