@@ -20,7 +20,7 @@ import {
 import { mapConcurrently, READ_AT_ONCE_MAX } from '../../../../src/review/chain/concurrency.ts';
 import { Votes } from './log/vote-facts.ts';
 import { passes, type VoteFilter } from './vote-filter.ts';
-import { leadsFor, rollbackLeads, type Lead } from './vote-leads.ts';
+import { joined, leadsFor, rollbackLeads, type Lead } from './vote-leads.ts';
 import { mergeUndecided } from './undecided-lines.ts';
 
 export const LIMIT_MAX = 100_000;
@@ -104,6 +104,7 @@ async function findByLeads(search: Search, filter: VoteFilter, newest: number): 
   const { reader, query, limit } = search;
   const { leads, unread } = await leadsFor(reader, search.proposals, filter);
   const [waiting, witnesses, known] = [[...leads], new Set<number>(), new Set<number>()];
+  const rollbacks: Lead[] = [];
   let lines: readonly RecordJson[] = [];
   while (waiting.length > 0) {
     // Once the list is full, only newer records can still get in, such as repetitions of an old approval.
@@ -111,9 +112,10 @@ async function findByLeads(search: Search, filter: VoteFilter, newest: number): 
     const sinceMs = oldest === undefined ? 0 : Date.parse(oldest.time);
     const lists = await mapConcurrently(waiting.splice(0, LEADS_AT_ONCE), READ_AT_ONCE_MAX, async (lead) => {
       const records = await recordsOf(search, lead, sinceMs);
-      waiting.push(...rollbackLeads(lead, records));
+      rollbacks.push(...rollbackLeads(lead, records));
       return records;
     });
+    if (waiting.length === 0) waiting.push(...joined(rollbacks.splice(0)));
     const unique = new Map(lists.flat().map((record) => [record.index, record]));
     const fresh = [...unique.values()].filter(
       ({ index }) => index <= newest && index > (oldest?.index ?? -1) && !known.has(index),

@@ -62,7 +62,7 @@ export async function leadsFor(
     const incidents = (await listedDocuments(reader, KEY.orgs, breakGlassKey)).flatMap(incidentsIn);
     named.push(...incidents.flatMap(({ incident, uses }) => (mentions(filter, [incident]) ? uses : [])));
   }
-  return { leads: [...leads, ...(await around(reader, named))], unread: all.length - read.length };
+  return { leads: [...leads, ...joined(await around(reader, named))], unread: all.length - read.length };
 }
 
 /** Everything that a row of this proposal may show as its reason. */
@@ -85,6 +85,20 @@ export function rollbackLeads({ rollback }: Lead, records: readonly VerifiedReco
   if (rollback === undefined) return [];
   const objects = records.filter(({ leaf }) => leaf.result.decision === 'ADMITTED').flatMap(objectsIn);
   return [...new Set(objects)].map((object) => ({ index: { object }, ...rollback }));
+}
+
+/** Joins the overlapping periods of each list, so that an object with many releases is read only once. */
+export function joined(leads: readonly Lead[]): readonly Lead[] {
+  return [...Map.groupBy(leads, ({ index }) => JSON.stringify(index)).values()].flatMap((ofList) => {
+    const periods: Lead[] = [];
+    for (const lead of ofList.toSorted((a, b) => (a.sinceMs ?? 0) - (b.sinceMs ?? 0))) {
+      const [last, { sinceMs = 0, untilMs = Infinity }] = [periods.at(-1), lead];
+      const endMs = last?.untilMs ?? Infinity;
+      if (last === undefined || sinceMs > endMs) periods.push(lead);
+      else periods.splice(-1, 1, { ...last, untilMs: Math.max(endMs, untilMs) });
+    }
+    return periods;
+  });
 }
 
 /** The lists with these records. A ratification names only the first record of a change, and its decision may come a little later. */

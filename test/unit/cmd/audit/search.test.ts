@@ -163,6 +163,16 @@ test('an old ticket is found without reading the newer records', async () => {
   expect(transport.asked.filter((path) => path.includes('before='))).toEqual([]);
 });
 
+test('a word in many reasons reads the history of their object only once', async () => {
+  const audited = Audited.found();
+  for (let i = 1; i <= 30; i += 1) release(audited, `SHOP-${i}`);
+  const transport = new FakeTransport().add(ENDPOINT, audited.node);
+  audited.world.transport = transport;
+  const { items, truncated } = await listed(audited, '--reason=SHOP');
+  expect([items.length, items[0]?.reason, items.at(-1)?.reason, truncated]).toEqual([50, 'SHOP-30', 'SHOP-6', true]);
+  expect(transport.asked.filter((path) => path.includes('object=') && !path.includes('before='))).toHaveLength(1);
+}, 60_000);
+
 test('the proven history of a long namespace gives way to the index, and the answer says so', async () => {
   const audited = Audited.found();
   const index = audited.change('dev');
