@@ -75,7 +75,13 @@ export class Votes {
     // A change of the configuration has no record but its proposal, so that row names who approved it.
     if (proposal?.kind === 'configuration' && proposal.state === 'EXECUTED') {
       const approvers = approversOf(proposal);
-      return { ...NO_VOTE, author: authorOf(proposal), approvers, approval: namesOf(approvers), reason: reasonOf(proposal) };
+      return {
+        ...NO_VOTE,
+        author: authorOf(proposal),
+        approvers,
+        approval: namesOf(approvers),
+        reason: reasonOf(proposal),
+      };
     }
     return { ...NO_VOTE, approval: ['DONE', 'RECORDED'].includes(decision) ? '' : decision.toLowerCase(), reason };
   }
