@@ -18,6 +18,7 @@ import type { Ungoverned } from './objects/ungoverned.ts';
 import { verifyContents, withContents, type ReadProposal } from './proposal/contents.ts';
 import { draftHeading, headingOf } from './proposal/heading.ts';
 import { loadObjects, proposedContents } from './proposal/load-objects.ts';
+import { outcomeText } from './proposal/outcome.ts';
 import { describeProposal } from './proposal/proposal-json.ts';
 import { asksForVotes, type LoadedProposal } from './proposal/proposal.ts';
 import type { Remark } from './remark.ts';
@@ -88,7 +89,16 @@ async function proposalReview(sources: Sources, read: ReadProposal, isFull: bool
     read.contents.length > 0 && read.contents.every(({ missing }) => missing?.cause === 'other-team');
   const isGone = type === 'change' && details === undefined;
   return {
-    proposal: { id, type, state, execution, cluster, electors, waitingFor: missing.people },
+    proposal: {
+      id,
+      type,
+      state,
+      execution,
+      cluster,
+      electors,
+      waitingFor: missing.people,
+      outcome: outcomeText(described),
+    },
     isFull,
     heading: headingOf(described, counts, sources.nowMs(), { isFull, hasRisks: objects.risks.length > 0 }),
     ...objects,

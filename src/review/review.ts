@@ -46,6 +46,8 @@ export interface ReviewedProposal extends Pick<
 > {
   /** Members whose approval would advance the open vote, as `org/member`. */
   readonly waitingFor: readonly string[];
+  /** What has become of it, as a sentence. */
+  readonly outcome: string;
 }
 
 /** The fields of a ChainError. */

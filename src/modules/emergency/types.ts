@@ -100,7 +100,7 @@ export interface PlannedStop extends PlannedBrake {
   /** The proposal whose approval the request would use for the first time, if it can be proposed again. */
   readonly proposal?: {
     readonly id: number;
-    readonly requester: { readonly org: OrgId | null; readonly member: string | null };
+    readonly requester: { readonly user: string; readonly org: OrgId | null; readonly member: string | null };
   };
 }
 

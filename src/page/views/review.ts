@@ -2,7 +2,6 @@
 import { reviewHtml } from '../../review/html/review.ts';
 import type { Review } from '../../review/review.ts';
 import { REASON_MAX } from '../../schema/limits.ts';
-import { outcomeText } from '../../review/proposal/outcome.ts';
 import { markup, type Content } from '../../text/html.ts';
 import { plainText, say, type Part } from '../../text/sentence.ts';
 import { feedback, listLink, type View } from './parts.ts';
@@ -35,7 +34,7 @@ export function reviewView({ id, review, voting, shown }: ReviewScreen): View {
         <p><b>This proposal has changed while you had it open.</b> Nothing was signed. Read the new version below before you vote.</p>
         <button data-action="continue">Continue with the new version</button>
       </div>
-      ${review.proposal !== null && state !== 'OPEN' && markup`<p class="box"><b>${outcomeText(review.proposal)}</b> ${!canVote && voting.voted && VOTED[voting.voted]}</p>`}
+      ${state !== 'OPEN' && markup`<p class="box"><b>${review.proposal?.outcome ?? ''}</b> ${!canVote && voting.voted && VOTED[voting.voted]}</p>`}
       ${state === 'OPEN' && !canVote && markup`<div class="box">${standing(voting)}</div>`}
       ${reviewHtml(forPage(review))}
       <p class="column">
