@@ -198,6 +198,15 @@ const CASES: Readonly<Record<string, Life>> = {
       { act: 'apply', approval: 0, by: 'author' },
     ],
   },
+  'a release waits during a period of a weekly brake, until a vote skips that period': {
+    founded: ['web'],
+    acts: [
+      { act: 'plan brake', starts: 'now', isLong: true, recurs: true },
+      release([content('web')]),
+      { act: 'end brake', skips: true },
+      { act: 'apply', approval: 0, by: 'author' },
+    ],
+  },
   'the filling of a token Secret explains no later bypass': {
     founded: [],
     acts: [release([content('token')]), { act: 'bypass', name: 'token', what: 'label', isRatified: false }],
