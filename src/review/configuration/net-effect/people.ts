@@ -51,8 +51,9 @@ export function memberEffects(vote: Vote, { change, before: own, after }: StepOf
     ...when(voted === true && !votes, `${who} no longer counts as an approver for ${seats}`),
   ];
   const isWeakening = isThawed || (after && isPage(after)) || (before ? gained.length > 0 : has.includes('emergency'));
-  // Another key adds no right, but it may be an attack on its owner, so voters must not overlook it.
-  const effect = isWeakening ? { weakenings: given } : isNewKey ? { warnings: given } : { notes: given };
+  // Another key adds no right, but it may be an attack on its owner. Nor must voters overlook a newcomer who reads every team's values.
+  const isNotable = isNewKey || (before === undefined && has.includes('auditor'));
+  const effect = isWeakening ? { weakenings: given } : isNotable ? { warnings: given } : { notes: given };
   return [...invitedEffects(vote, change), { notes }].reduce(withRemarks, effect);
 }
 

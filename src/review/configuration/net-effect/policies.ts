@@ -91,14 +91,19 @@ function removalWeakenings(spec: PolicySpec, electorate: readonly Organisation[]
   ];
 }
 
-/** An entry that a later change of the same vote removes again is never in force. */
+/**
+ * An entry that a later change of the same vote removes again is never in force. But it still counts if something is added after it:
+ * that may be a part of the entry, and would pass as a mere narrowing.
+ */
 export function exemptionEffects(change: ChangeOf<'exemption-put'>, later: readonly Step[]): PartialReview {
   const { added = [], removed = [] } = readableExemptions(change) ?? {};
-  const undone = later.flatMap(({ change: one }) =>
-    one.type === 'exemption-put' && one.policy === change.policy && one.delayMs === undefined
-      ? (readableExemptions(one)?.removed ?? [])
-      : [],
+  const edits = later.flatMap(({ change: one }) =>
+    one.type === 'exemption-put' && one.policy === change.policy ? one : [],
   );
-  const lasting = added.filter((entry) => !undone.some((one) => isDeepStrictEqual(one, entry)));
+  const mayAddAgain =
+    edits.some((one) => readableExemptions(one)?.added.length !== 0) ||
+    later.some(({ change: one }) => one.type === 'policy-put' && one.name === change.policy);
+  const undone = edits.flatMap((one) => (one.delayMs === undefined ? (readableExemptions(one)?.removed ?? []) : []));
+  const lasting = added.filter((entry) => mayAddAgain || !undone.some((one) => isDeepStrictEqual(one, entry)));
   return { weakenings: exemptionWeakenings({ added: lasting, removed }) };
 }

@@ -123,6 +123,14 @@ test('the report of a team or its namespace lists its people and the committee, 
   expect(peopleOf((await audited.report(since, '-n=other')).summary)).toEqual([...FOUNDERS, ...PAY, ...SHOP]);
 });
 
+test("the report of a team also lists an outsider who may read the team's values", async () => {
+  const { audited, since } = quarter();
+  const auditor = withRoles(audited.chain, 'alpha', 'ian', ['member', 'auditor']);
+  expect(decideBy(audited.chain.advance(60_000), ['ann', 'bob'], auditor)).toBe('EXECUTED');
+  audited.later(DAY_MS);
+  expect(rightsOf((await audited.report(since, '--team=shop')).summary, 'ian')).toContain('role auditor 5-null');
+});
+
 test('the page puts what was given in the period first, and an export gives the same review offline', async () => {
   const { audited, since } = quarter();
   const { world } = audited;

@@ -182,6 +182,14 @@ test.each(Object.entries(HARMLESS))(
 const WEAKENING: readonly (readonly [string, (chain: TestChain) => readonly ConfigChange[], string])[] = [
   ['the mapping of somebody who stays, beside a leaver', (chain) => [unmap('ian'), ...leave(chain, 'kim')], 'ian'],
   ['a mapping that moves to a colleague', () => [remap('ian', 'joy')], 'ian'],
+  [
+    'an exemption that is added and then narrowed',
+    () => [
+      { type: 'exemption-put', policy: 'web', added: [{ users: EXEMPT.users }], removed: [] },
+      { type: 'exemption-put', policy: 'web', added: [EXEMPT], removed: [{ users: EXEMPT.users }] },
+    ],
+    'bot',
+  ],
   ['break-glass', (chain) => [withRoles(chain, 'alpha', 'kim', ['member', 'operator', 'emergency'])], 'emergency'],
   [
     'break-glass among many new colleagues',
@@ -241,6 +249,12 @@ test.each([
   const judged = await judge(audited, [newKey(audited.chain, 'alpha', 'kim', 'next')]);
   expect(judged).toMatchObject({ weakenings: [], weakened: [] });
   for (const said of [judged.warnings, judged.notes]) expect(said.join()).toContain('new key');
+});
+
+test('voters are warned of a new auditor, who is no exception', async () => {
+  const member = { name: 'lee', key: signerOf('next').publicKey, roles: ['auditor'] as const };
+  const judged = await judge(await withTeam(), [{ type: 'member-put', org: ALPHA, member, replaces: null }]);
+  expect(judged).toMatchObject({ weakened: [], warnings: [expect.stringContaining('auditor')] });
 });
 
 test('a leaver weakens a policy only once so few voters remain that a change needs fewer people', async () => {

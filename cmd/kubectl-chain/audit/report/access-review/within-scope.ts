@@ -7,6 +7,9 @@ import { namespacesAt, turnsOf } from '../places.ts';
 import { coversCluster, type Scope } from '../scope.ts';
 import type { HeldRight } from './rights.ts';
 
+/** The roles that read a team's values, freeze its keys or pass its votes on. */
+const OVER_ALL_TEAMS: readonly string[] = ['auditor', 'operator', 'directory', 'page'];
+
 export function withinScope(
   all: readonly HeldRight[],
   scope: Scope,
@@ -21,7 +24,8 @@ export function withinScope(
   });
   // Without an owner, every voter decides, and everybody on call has break-glass. With one, a role alone gives neither.
   if (hasUnowned) return relevant;
-  const people = new Set(relevant.filter(({ right }) => right !== 'role').map(({ member }) => member));
+  const powers = relevant.filter(({ right, name }) => right !== 'role' || OVER_ALL_TEAMS.includes(name));
+  const people = new Set(powers.map(({ member }) => member));
   return relevant.filter(({ member }) => people.has(member));
 }
 
