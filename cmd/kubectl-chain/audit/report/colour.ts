@@ -25,7 +25,8 @@ const COUNTS: Readonly<Record<Exception, Rule>> = {
   ticket: never,
   // Only if a policy asked for votes, and the change had none.
   'no-quorum': ({ type, secondPerson }) => type === 'change' && secondPerson === false,
-  warned: ({ basis }) => basis === 'warning' || basis === '',
+  // Only the time in which an enforced policy was suspended. A new policy on trial asks for no votes yet.
+  warned: ({ basis }) => basis === '',
 
   // The votes that the policies asked for were given.
   access: never,

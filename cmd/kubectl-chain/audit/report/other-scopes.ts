@@ -2,10 +2,12 @@
 import { CLUSTER_SCOPED } from '../../../../src/governance/contents.ts';
 import { partsOf } from '../../../../src/governance/match.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
+import type { Policy } from '../../../../src/governance/policy.ts';
 import { ownerOf } from '../../../../src/governance/teams/owners.ts';
 import type { Brake, BreakGlassPayload, Scope as Match } from '../../../../src/modules/emergency/types.ts';
 import type { Payload } from '../../../../src/types/transaction.ts';
 import type { Configuration } from './configuration.ts';
+import { concerns } from './gate/enforcement.ts';
 import { namespacesAt, turnsOf } from './places.ts';
 import type { Scope, Selection } from './scope.ts';
 
@@ -30,8 +32,10 @@ export function isVoteElsewhere(
     case 'policy-delete':
     case 'exemption-put': {
       const name = change.type === 'exemption-put' ? change.policy : change.name;
-      const specs = [timeMs - 1, timeMs].flatMap((ms) => policies.at(name, ms)?.spec ?? []);
-      return specs.some(({ owner }) => owner !== undefined) && specs.every(({ owner }) => owner !== team);
+      const versions = [timeMs - 1, timeMs].flatMap((ms) => policies.at(name, ms) ?? []);
+      const isOurs = (policy: Policy): boolean =>
+        policy.spec.owner === team || concerns(policy, configuration, scope, timeMs - 1);
+      return versions.some(({ spec }) => spec.owner !== undefined) && !versions.some(isOurs);
     }
     case 'team-put':
     case 'team-delete':

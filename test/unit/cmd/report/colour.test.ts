@@ -136,6 +136,14 @@ test('a stricter policy on trial does not colour a change that had its votes', a
   expect([summary.exceptions.warned, summary.verdict.level]).toEqual([1, 'green']);
 });
 
+test('a policy on trial in a namespace that was not governed colours no other report', async () => {
+  const cluster = twoNamespaces();
+  put(cluster, 'trial', specFor('dev', { mode: 'warn' }));
+  const flags = during(cluster, () => cluster.change('dev'));
+  expect((await cluster.report(...flags, '-A')).summary.exceptions.warned).toBe(1);
+  expect(await levels(cluster, flags, ['-A', '-n=dev'])).toEqual(['green', 'amber']);
+});
+
 test.each([
   ['no finding names it', false, 'amber'],
   ['its finding is ratified', true, 'green'],

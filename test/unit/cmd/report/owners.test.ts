@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
+import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { ALPHA, company, decideBy, newestProposal } from '../../modules/committee/company.ts';
 import { withRoles } from '../../modules/committee/member-keys.ts';
@@ -93,6 +94,33 @@ test("the report of a team leaves out the votes and brakes of another team, but 
   expect(await objectsOf('pay')).toContain('cluster-wide');
   expect(await objectsOf('pay')).not.toMatch(/shop|brake/);
   expect(await objectsOf('shop')).toContain('planned brake');
+});
+
+function edited(change: ConfigChange, more: object): ConfigChange {
+  if (change.type !== 'policy-put') throw new Error('not a policy');
+  return { ...change, spec: { ...(change.spec as object), ...more } };
+}
+
+test('the report of a team shows that its namespace lost its policy in one of two clusters', async () => {
+  const { audited, chain, decide, handOver } = governed(FOUNDERS);
+  handOver();
+  const { hooks, observers } = chain.genesis.clusters[0]!;
+  decide({ type: 'cluster-put', cluster: { name: 'depot' as ClusterId, uid: '', hooks, observers }, replaces: null });
+  const unenforced = async () => (await audited.report('--team=pay')).summary.unenforced;
+  expect(await unenforced()).toEqual([]);
+  decide(edited(owned(chain, 'pay'), { clusters: ['depot'] }));
+  expect(await unenforced()).toHaveLength(1);
+});
+
+test('the report of a team lists a vote that takes a shared policy away from it and gives it to another team', async () => {
+  const { audited, chain, decide, handOver } = governed(FOUNDERS);
+  handOver();
+  const spec = { ...BY_ANYBODY, match: [{ namespaces: ['pay'] }, { namespaces: ['shop'] }] };
+  decide({ type: 'policy-put', name: 'shop', spec, replaces: null });
+  decide(teamOfAlpha(chain, 'shop', 'ann', 'bob'), owned(chain, 'shop'));
+  const { rows } = await audited.report('--team=pay');
+  const ofVote = rows.filter(({ proposal }) => proposal === 3);
+  expect(ofVote).toMatchObject([{ exception: 'weakened', object: expect.stringContaining('shop') }]);
 });
 
 test('the committee of the genesis is followed as members join and leave, and a new seat is an exception', async () => {

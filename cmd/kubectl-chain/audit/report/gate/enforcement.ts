@@ -18,13 +18,20 @@ export function unenforcedTimes(configuration: Configuration, scope: Scope): rea
   const { clusters, policies } = configuration;
   // A team also loses a namespace if its policy is deleted, and that must not end the report's interest in it.
   const watched = new Set<string | null>();
+  const onceEnforced = new Map<string, Scope>();
   const steps = turnsOf(scope, configuration).map((atMs) => {
     const owned = clusters.names.flatMap((name) => namespacesAt(scope, configuration, name, atMs) ?? []);
     for (const namespace of scope.team === null ? [scope.namespace] : owned) watched.add(namespace);
     const enforced = policies.allAt(atMs).filter(({ spec }) => spec.mode !== 'warn');
-    const isEnforced = (namespace: string | null): boolean =>
-      enforced.some((policy) => concerns(policy, configuration, { ...scope, team: null, namespace }, atMs));
-    return { atMs, isOpen: !watched.values().every(isEnforced) };
+    const isEnforced = (part: Scope): boolean => enforced.some((policy) => concerns(policy, configuration, part, atMs));
+    const parts = [...watched].map((namespace) => ({ ...scope, team: null, namespace }));
+    // Its policy in another cluster does not stand in for one that a namespace has lost.
+    for (const { name: cluster } of scope.team === null ? [] : clusters.allAt(atMs))
+      for (const namespace of namespacesAt(scope, configuration, cluster, atMs) ?? []) {
+        const place = { ...scope, team: null, cluster, namespace };
+        if (isEnforced(place)) onceEnforced.set(`${cluster}/${namespace}`, place);
+      }
+    return { atMs, isOpen: ![...parts, ...onceEnforced.values()].every(isEnforced) };
   });
   return spansOf(steps).map(([sinceMs, untilMs]) => ({
     since: timeOf(sinceMs),
