@@ -11,7 +11,7 @@ import { plannedBrakesOf } from '../../../src/modules/emergency/planned-brake.ts
 import type { PlannedBrake, Scope } from '../../../src/modules/emergency/types.ts';
 import { when } from '../../../src/review/configuration/change-review.ts';
 import { placesText } from '../../../src/review/configuration/policies/policy-words.ts';
-import { idleParts } from '../../../src/review/coverage/idle-brakes.ts';
+import { idleParts, stopsSomething } from '../../../src/review/coverage/idle-brakes.ts';
 import { command, moment, say } from '../../../src/text/sentence.ts';
 
 /** Long enough for a vote during the holidays. */
@@ -35,10 +35,16 @@ export function plannedBrakeProblems(docs: ReadDocuments, nowMs: number): readon
     const renew = say`To renew it for a year, ${toPropose(`brake --extend ${id}`, 'run')}`;
     const end = say`To end it, ${toPropose(`brake --release ${id}`, 'run')}`;
     const idle = idleParts(docs, brake, 'planned');
+    const isEffective = stopsSomething(docs, brake, 'planned');
+    const idleRemedy = isEffective
+      ? say`It still stops other changes, so end it only after a vote has planned a brake for those`
+      : end;
     // A vote that has shortened it has chosen its end.
     const runsOut = untilMs === weekly?.periods.at(-1)?.[1] && untilMs - nowMs <= RENEWAL_MS;
     return [
-      ...idle.map((why) => warning('brake-idle', say`${why}, so the planned brake/${id} stops nothing there`, end)),
+      ...idle.map((why) =>
+        warning('brake-idle', say`${why}, so the planned brake/${id} stops nothing there`, idleRemedy),
+      ),
       ...when(
         weekly !== undefined && checkedRule(weekly) === undefined,
         warning(
@@ -49,18 +55,18 @@ export function plannedBrakeProblems(docs: ReadDocuments, nowMs: number): readon
         ),
       ),
       ...when(
-        runsOut && idle.length === 0 && !brakes.some((other) => succeeds(other, brake)),
+        runsOut && isEffective && !brakes.some((other) => succeeds(other, brake)),
         warning('brake-runs-out', say`the weekly brake/${id} runs out at ${moment(timeOf(untilMs))}`, renew),
       ),
     ];
   });
 }
 
-/** Its rule may be another one, but it must stop all that the brake stops. */
+/** A team can end its own brake, so that one does not replace the brake of anybody else. */
 function succeeds(next: PlannedBrake, brake: PlannedBrake): boolean {
-  const follows = next.weekly !== undefined && next.untilMs > brake.untilMs && next.sinceMs <= brake.untilMs + WEEK_MS;
   return (
-    follows &&
+    follows(next, brake) &&
+    (next.team === undefined || next.team === brake.team) &&
     covers(next.clusters, brake.clusters) &&
     brake.match.every((scope) =>
       next.match.some(
@@ -71,6 +77,15 @@ function succeeds(next: PlannedBrake, brake: PlannedBrake): boolean {
       ),
     )
   );
+}
+
+/** A brake with another rule that has run alongside this one is for other hours, and does not take its place. */
+function follows(next: PlannedBrake, { weekly, untilMs }: PlannedBrake): boolean {
+  if (next.weekly === undefined || weekly === undefined) return false;
+  if (next.untilMs <= untilMs || next.sinceMs > untilMs + WEEK_MS) return false;
+  const hasSameRule = next.weekly.rule === weekly.rule && next.weekly.timeZone === weekly.timeZone;
+  const lastPeriodBeginsMs = weekly.periods.at(-1)?.[0] ?? untilMs;
+  return hasSameRule || next.sinceMs >= lastPeriodBeginsMs;
 }
 
 const covers = (patterns: readonly string[] = ['*'], globs: readonly string[] = ['*']): boolean =>

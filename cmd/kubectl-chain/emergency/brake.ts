@@ -107,7 +107,7 @@ export function proposeBrake(terminal: Terminal, words: readonly string[], optio
   if (release !== undefined && options.for !== undefined)
     throw usageError('--for works with --extend, but not with --release');
   const moreMs = durationOption('--for', options.for, hourMs);
-  return proposeConfig(terminal, options, async (session, identity): Promise<readonly ConfigChange[]> => {
+  return proposeConfig(terminal, options, async (session): Promise<readonly ConfigChange[]> => {
     const { reader } = session;
     const nowMs = terminal.nowMs();
     const named = ((await readDocument(reader, BRAKES_KEY)) ?? []).filter(
@@ -117,9 +117,7 @@ export function proposeBrake(terminal: Terminal, words: readonly string[], optio
     const id = named.length === 0 ? brakeNumber(name) : undefined;
     if (id !== undefined) {
       const planned = await readPlannedBrake(session, id);
-      return [
-        extend === undefined ? endBrake(planned, until, nowMs) : await followBrake(session, identity, planned, options),
-      ];
+      return [extend === undefined ? endBrake(planned, until, nowMs) : await followBrake(session, planned, options)];
     }
     if (until !== undefined)
       throw usageError('--until works only for a planned brake; specify that brake by its number');

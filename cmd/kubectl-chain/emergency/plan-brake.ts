@@ -4,11 +4,12 @@ import { usageError } from '../../../src/errors/usage-error.ts';
 import { zoneName } from '../../../src/files/weekly-rule.ts';
 import { periodsOf } from '../../../src/modules/emergency/brake-periods.ts';
 import { PLANNED_BRAKES_KEY } from '../../../src/modules/emergency/state-keys.ts';
-import { asPlannedBy } from '../../../src/modules/emergency/team-brakes.ts';
+import { asPlannedBy, brakeDeciders } from '../../../src/modules/emergency/team-brakes.ts';
 import type { PlannedBrake, Scope } from '../../../src/modules/emergency/types.ts';
 import { requireRules } from '../../../src/review/chain/app-version.ts';
 import { evaluateOnState, readDocument } from '../../../src/review/chain/state-documents.ts';
 import { brakeTime } from '../../../src/review/context/planned-brakes.ts';
+import { stopsSomething } from '../../../src/review/coverage/idle-brakes.ts';
 import { inline } from '../../../src/text/terminal.ts';
 import type { ConfigChange, ConfigChanges } from '../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
@@ -61,16 +62,23 @@ export async function readPlannedBrake({ reader }: Session, id: number): Promise
   return brake;
 }
 
-/** Plans another brake from the end of this one: by default for an hour, or with the same weekly rule for a year. Throws CLI_USAGE. */
+/** Plans another brake from the end of this one: by default for an hour, or with the same weekly rule for a year. Throws CLI_USAGE, CLI_IDLE_BRAKE. */
 export function followBrake(
   session: Session,
-  identity: Identity,
-  { clusters, match, reason, untilMs, weekly }: PlannedBrake,
-  { until, for: length = until === undefined && weekly === undefined ? '1h' : undefined }: TimeFlags,
+  brake: PlannedBrake,
+  { until, for: length = until === undefined && brake.weekly === undefined ? '1h' : undefined }: TimeFlags,
 ): Promise<ConfigChange> {
+  const { clusters, match, team, reason, untilMs, weekly } = brake;
   const flags = { until, for: length, weekly: weekly?.rule, timeZone: weekly?.timeZone };
   const times = askedTimes(flags, untilMs, session.terminal.nowMs());
-  return checkedPlan(session, identity, { type: 'brake-plan', clusters, match, reason, ...times });
+  const plan = { type: 'brake-plan', clusters, match, reason, ...times } as const;
+  return evaluateOnState(session.reader, (docs) => {
+    // A part that has become idle must not keep the rest from being renewed.
+    if (!stopsSomething(docs, plan, 'planned')) checkStopsSomething(docs, plan, 'planned');
+    // The owner stays, whoever asks. If a team has lost one of the namespaces, its brake is already the committee's.
+    const isOfTeam = team !== undefined && brakeDeciders(docs, brake) !== 'committee';
+    return isOfTeam ? { ...plan, team } : plan;
+  });
 }
 
 /** A day is meant in the zone of the rule. */

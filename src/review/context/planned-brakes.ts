@@ -9,6 +9,7 @@ import type { Period, PlannedBrake } from '../../modules/emergency/types.ts';
 import { changesOf } from '../../modules/proposals/details.ts';
 import { command, joined, moment, plainText, say, words, type Text } from '../../text/sentence.ts';
 import { zonedTime } from '../../text/zoned-time.ts';
+import type { GrantList, GrantName } from '../../types/grant.ts';
 import type { Remark } from '../remark.ts';
 import type { Granting } from '../rights/held.ts';
 import { quotedReason } from './rejections.ts';
@@ -32,6 +33,21 @@ function windowOf(proposal: Granting, nowMs: number): readonly [fromMs: number, 
   const fromMs = Math.max(nowMs, grants?.notBeforeMs ?? 0);
   const lastOpeningMs = Math.max(fromMs, deadlineVotingMs ?? nowMs + votingMs);
   return [fromMs, deadlineExecutionMs ?? grants?.notAfterMs ?? lastOpeningMs + executionMs];
+}
+
+/** The rights that a brake would stop, and that outlast the deadline for applying. */
+const LATER_RIGHTS: readonly (readonly [GrantName, string])[] = [
+  ['test', 'helm test'],
+  ['rerun', 'running a hook again'],
+  ['reapply', 'going forward again after a rollback'],
+];
+
+function laterRightsText(grants: GrantList | undefined): Text {
+  const { groups = [], followUps = [] } = grants ?? {};
+  const held = new Set([...groups.flatMap(({ names }) => names), ...followUps.map(({ name }) => name)]);
+  const rights = LATER_RIGHTS.filter(([name]) => held.has(name)).map(([, text]) => text);
+  if (rights.length === 0) return '';
+  return say`. Its later rights also pass the brake while they last: ${words(rights.join(', '))}`;
 }
 
 /** For the author and the voters: the brakes that a proposal passes, and those that it may run into. */
@@ -60,7 +76,7 @@ export function brakeRemarks(docs: ReadDocuments, nowMs: number, proposal: Grant
   const passedPeriods = (brake: PlannedBrake): Text =>
     brake.weekly === undefined
       ? ''
-      : say`It recurs, and this change passes it in every period for as long as the approval lasts. The change can be applied until ${moment(timeOf(untilMs))} at the latest, which covers ${words(counted(periodsBetween(brake, fromMs, untilMs).length, 'period'))}`;
+      : say`It recurs, and this change passes it in every period for as long as the approval lasts. The change can be applied until ${moment(timeOf(untilMs))} at the latest, which covers ${words(counted(periodsBetween(brake, fromMs, untilMs).length, 'period'))}${laterRightsText(grants)}`;
   return [
     ...passed.map((one) =>
       remark('brake-passed', say`this change PASSES the planned brake/${one.id}`, one, passedPeriods(one)),

@@ -21,24 +21,33 @@ type BrakeKind = 'planned' | 'engaged';
  * the command line cannot say which type belongs to which.
  */
 export function idleParts(docs: ReadDocuments, brake: Reach, kind: BrakeKind): readonly string[] {
-  const clusters = listOf(docs, KEY.clusters)
-    .filter((name) => matchesAnyGlob(brake.clusters, name))
-    .flatMap((name) => clusterRecord(docs, name) ?? []);
-  if (clusters.length === 0) return [`this chain has no cluster ${brake.clusters.join(', ')}`];
-  const policies = readPolicies(docs);
-  const parts = brake.match.flatMap((scope) =>
-    (scope.namespaces ?? [undefined]).map((namespace) => {
-      const part = { ...scope, ...(namespace !== undefined && { namespaces: [namespace] }) };
-      const reasons = clusters.map((cluster) => whyIdle(policies, cluster, part, brake.team, kind));
-      return { scope, namespace, reason: reasons.includes(undefined) ? undefined : reasons[0] };
-    }),
-  );
+  const parts = judgedParts(docs, brake, kind);
   const effective = parts.filter(({ reason }) => reason === undefined);
   const inVain = parts.filter(
     ({ scope, namespace }) =>
       !effective.some((one) => one.scope === scope) || !effective.some((one) => one.namespace === namespace),
   );
   return [...new Set(inVain.flatMap(({ reason }) => reason ?? []))];
+}
+
+/** Whether at least one part of the brake is effective. */
+export const stopsSomething = (docs: ReadDocuments, brake: Reach, kind: BrakeKind): boolean =>
+  judgedParts(docs, brake, kind).some(({ reason }) => reason === undefined);
+
+/** Each scope in each of its namespaces. An idle one has a reason. */
+function judgedParts(docs: ReadDocuments, brake: Reach, kind: BrakeKind) {
+  const clusters = listOf(docs, KEY.clusters)
+    .filter((name) => matchesAnyGlob(brake.clusters, name))
+    .flatMap((name) => clusterRecord(docs, name) ?? []);
+  const noCluster = `this chain has no cluster ${brake.clusters.join(', ')}`;
+  const policies = readPolicies(docs);
+  return brake.match.flatMap((scope) =>
+    (scope.namespaces ?? [undefined]).map((namespace) => {
+      const part = { ...scope, ...(namespace !== undefined && { namespaces: [namespace] }) };
+      const reasons = clusters.map((cluster) => whyIdle(policies, cluster, part, brake.team, kind));
+      return { scope, namespace, reason: reasons.includes(undefined) ? undefined : (reasons[0] ?? noCluster) };
+    }),
+  );
 }
 
 /** `part` has at most one namespace. */

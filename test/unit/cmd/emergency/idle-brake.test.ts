@@ -85,3 +85,22 @@ test('if its policy ends, the review of a proposed brake and the status of a pla
   expect(decide(chain, [{ type: 'policy-delete', name: 'shop', replaces }])).toBe('EXECUTED');
   expect(await warned()).toEqual([true, true]);
 });
+
+test.each([
+  ['a part', ['-n', 'shop', '-n', 'prod-web'], ['brake-idle', 'brake-runs-out'], true],
+  ['all', ['-n', 'shop'], ['brake-idle'], false],
+])('the warnings and the renewal of a weekly brake, if %s of it is idle', async (_name, scope, kinds, isRenewed) => {
+  const { chain, world } = company();
+  const propose = (...words: string[]) =>
+    world.run('propose', 'brake', ...words, '--yes', '--key', keyFile(world, 'ann of alpha'));
+  await propose(...scope, '--weekly=Fri 16:00 to Mon 08:00', '--time-zone=UTC', '--for=20d', '--reason=weekends');
+  for (const org of ['beta', 'gamma', 'delta']) chain.vote(org, 1);
+  const replaces = chain.policies().find(({ name }) => name === 'shop')!.digest;
+  expect(decide(chain, [{ type: 'policy-delete', name: 'shop', replaces }])).toBe('EXECUTED');
+  const { problems } = JSON.parse((await world.run('status', '-o=json')).out) as StatusJson;
+  const ofBrake = problems.filter(({ kind }) => kind.startsWith('brake'));
+  expect(ofBrake.map(({ kind }) => kind)).toEqual(kinds);
+  expect(ofBrake.some(({ text }) => text.includes('--release'))).toBe(!isRenewed);
+  const { code, err } = await propose('--extend=1');
+  expect([code === 0, err.includes('CLI_IDLE_BRAKE')], err).toEqual([isRenewed, !isRenewed]);
+});

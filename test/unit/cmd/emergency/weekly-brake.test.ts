@@ -96,6 +96,18 @@ test('status warns a month before the end, until a vote has followed its advice'
   expect(await problems()).toEqual([]);
 });
 
+test.each([
+  ['other hours, alongside it', PLAN.with(-1, 'Mon-Thu 18:00 to 08:00'), ['brake-runs-out']],
+  ['another zone, alongside it', [...PLAN, '--time-zone=Asia/Tokyo'], ['brake-runs-out']],
+  ['the same rule', PLAN, []],
+  ['other hours, after it', [...PLAN.with(-1, 'Fri 12:00 to Mon 08:00'), '--from=2026-01-01'], []],
+])('whether a brake runs out if it is outlasted by one with %s', async (_name, other, kinds) => {
+  await voted(...PLAN, '--until=2025-12-31');
+  await voted(...other);
+  goTo('2025-12-10T00:00Z');
+  expect((await problems()).map(({ kind }) => kind)).toEqual(kinds);
+});
+
 test('a rule that does not give the signed periods is shown as false, and the periods are listed', async () => {
   const { chain, world } = audited;
   decide(chain, [
@@ -150,6 +162,7 @@ test('the review of a change that passes the brake says how many periods it can 
     keyFile(audited.world, 'ann of alpha'),
   );
   expect(out).toContain('3 periods');
+  expect(out).not.toContain('later rights');
 });
 
 test('the report shows one brake, with only the changes that got in during its periods', async () => {

@@ -67,6 +67,34 @@ test.each([
   expect((await run(name, 'propose brake --extend 2 --for 1d --dry-run')).err).toContain(note);
 });
 
+test.each([
+  ['ann', 'ian', BY_COMMITTEE, FOUNDERS],
+  ['ian', 'ann', BY_PAY, PAY],
+])('a brake that %s has planned keeps its owner if %s renews it', async (planner, renewer, note, voters) => {
+  const { run, passedBy } = begin();
+  await run(planner, 'propose brake -n pay --for 2d --reason sale --yes');
+  expect(passedBy(voters)).toBe('EXECUTED');
+  const { err } = await run(renewer, 'propose brake --extend 2 --dry-run');
+  expect([err.includes(note), err.includes('team: pay')]).toEqual([true, voters === PAY]);
+});
+
+test.each([
+  ['ann', 'ian', true],
+  ['ian', 'ann', false],
+  ['ian', 'ian', false],
+])('the weekly brake of %s runs out although %s has planned a longer one: %s', async (first, second, runsOut) => {
+  const { world, passedBy } = begin();
+  const plan = async (name: string, length: string): Promise<void> => {
+    const times = ['--weekly=Fri 16:00 to Mon 08:00', '--time-zone=UTC', `--for=${length}`];
+    const key = keyFile(world, `${name} of alpha`);
+    await world.run('propose', 'brake', '-n', 'pay', ...times, '--reason=weekends', '--yes', '--key', key);
+    expect(passedBy(name === 'ann' ? FOUNDERS : PAY)).toBe('EXECUTED');
+  };
+  await plan(first, '20d');
+  await plan(second, '200d');
+  expect((await world.run('status', '-o=json')).out.includes('brake-runs-out')).toBe(runsOut);
+});
+
 test('the author of a proposal that the team decides is asked for a vote with the same question', async () => {
   const { world, run } = begin();
   world.replies = ['y'];

@@ -4,9 +4,11 @@ import { timeOf } from '../../../../../src/client/time-text.ts';
 import { changeTitle } from '../../../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
+import type { ReadDocuments } from '../../../../../src/execution/documents.ts';
 import { approvalStatus } from '../../../../../src/modules/admission/approval-status.ts';
 import { goesBack } from '../../../../../src/modules/admission/grants/rules.ts';
 import { brakeOn } from '../../../../../src/modules/emergency/brake.ts';
+import { PLANNED_BRAKES_KEY } from '../../../../../src/modules/emergency/state-keys.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
 import type { ChangeAttributes } from '../../../../../src/types/change.ts';
 import type { UsedGrant } from '../../../../../src/types/grant.ts';
@@ -53,7 +55,7 @@ export async function planSteps(
     changed.map(({ change, request }) => {
       const { attributes } = change;
       const matched = governingPolicies(cluster, rules.policies, attributes);
-      const status = approvalStatus(docs, nativeBackend.sha256, matched, change, nowMs, rules.appVersion);
+      const status = statusWithStoppedRights(docs, nativeBackend.sha256, matched, change, nowMs, rules.appVersion);
       const isRollback = status.kind === 'valid-result' && status.grant !== undefined && isWayBack(status.grant);
       const brake = matched.length === 0 ? undefined : brakeOn(docs, attributes, nowMs);
       const planned = plannedStopFor(docs, nativeBackend.sha256, status, attributes, nowMs);
@@ -99,6 +101,14 @@ export async function planSteps(
   tell(session.terminal, ...warnings);
   return steps;
 }
+
+/** The chain treats a right that a planned brake stops as absent. Here it counts, so that the refusal can name the brake. */
+export const statusWithStoppedRights: typeof approvalStatus = (docs, ...request) => {
+  const status = approvalStatus(docs, ...request);
+  if (status.kind === 'usable' || status.kind === 'valid-result') return status;
+  const withoutBrakes: ReadDocuments = { get: (key) => (key === PLANNED_BRAKES_KEY ? undefined : docs.get(key)) };
+  return approvalStatus(withoutBrakes, ...request);
+};
 
 const isWayBack = ({ name }: UsedGrant): boolean => name === 'revert' || goesBack(name);
 
