@@ -28,6 +28,11 @@ export class ProposalCache {
     return [...this.#known.values()].filter((one) => one !== undefined);
   }
 
+  /** The number of proposals that were asked for, and that no node has. */
+  get unread(): number {
+    return this.#known.size - this.known.length;
+  }
+
   async load(ids: readonly number[]): Promise<readonly Proposal[]> {
     const missing = [...new Set(ids)].filter((id) => !this.#known.has(id));
     for (let at = 0; at < missing.length; at += PROPOSALS_PER_REQUEST) {

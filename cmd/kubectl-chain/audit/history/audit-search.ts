@@ -44,8 +44,6 @@ interface Matches {
   readonly isChained: boolean;
   readonly hasMore: boolean;
   readonly newest: number;
-  /** The number of proposals that the search needed, and that no node has. */
-  readonly unread?: number;
 }
 
 /** The records and proposals that a search has read, so that printing need not fetch them again. */
@@ -87,9 +85,9 @@ export async function find(
     query.chain === null ? findInLists(asked) : findInHistory(asked, query.chain);
   if (query.votes === undefined || !hasLeads(search)) return { ...sources, ...(await findNewest(search)) };
   // One more line shows whether the limit cuts the list.
-  const { lines, hasMore, ...recent } = await findNewest({ ...search, limit: limit + 1 });
-  if (hasMore && lines.length <= limit)
-    return { ...sources, ...(await findByLeads(search, query.votes, recent.newest)) };
+  const recent = await findNewest({ ...search, limit: limit + 1 });
+  const { lines, hasMore } = recent;
+  if (hasMore && lines.length <= limit) return { ...sources, ...(await findByLeads(search, query.votes, recent)) };
   return { ...sources, ...recent, lines: lines.slice(0, limit), hasMore: lines.length > limit };
 }
 
@@ -99,13 +97,14 @@ function hasLeads({ query: { votes, chain }, limit }: Search): boolean {
   return chain === null || (chain.by === 'namespace' && (votes.reason ?? votes.approvers) !== undefined);
 }
 
-/** Ignores the records after `newest`, because `--follow` goes on from there. */
-async function findByLeads(search: Search, filter: VoteFilter, newest: number): Promise<Matches> {
+/** Adds older matches to the `recent` ones. Ignores the records after those, because `--follow` goes on from there. */
+async function findByLeads(search: Search, filter: VoteFilter, recent: Matches): Promise<Matches> {
   const { reader, query, limit } = search;
-  const { leads, unread } = await leadsFor(reader, search.proposals, filter);
+  const { newest } = recent;
+  const leads = await leadsFor(reader, search.proposals, filter);
   const [waiting, witnesses, known] = [[...leads], new Set<number>(), new Set<number>()];
   const rollbacks: Lead[] = [];
-  let lines: readonly RecordJson[] = [];
+  let { lines } = recent;
   while (waiting.length > 0) {
     // Once the list is full, only newer records can still get in, such as repetitions of an old approval.
     const oldest = lines[limit];
@@ -124,9 +123,9 @@ async function findByLeads(search: Search, filter: VoteFilter, newest: number): 
     if (fresh.length === 0) continue;
     const selected = (await select(search, fresh, witnesses)).lines;
     const inScope = selected.filter(({ cluster }) => cluster === (query.chain?.cluster ?? cluster));
-    lines = [...lines, ...inScope].toSorted((a, b) => b.index - a.index);
+    lines = newestFirst([...lines, ...inScope]);
   }
-  return { lines: lines.slice(0, limit), leftOut: 0, isChained: false, hasMore: lines.length > limit, newest, unread };
+  return { lines: lines.slice(0, limit), leftOut: 0, isChained: false, hasMore: lines.length > limit, newest };
 }
 
 async function recordsOf({ reader, query }: Search, lead: Lead, fromMs: number): Promise<readonly VerifiedRecord[]> {
@@ -142,13 +141,18 @@ async function recordsOf({ reader, query }: Search, lead: Lead, fromMs: number):
   return [...records, ...rest.flatMap((page) => page.records)];
 }
 
+/** Sorts the lines, and keeps each only once. */
+function newestFirst(lines: readonly RecordJson[]): readonly RecordJson[] {
+  const unique = new Map(lines.map((line) => [referenceText(line), line]));
+  return [...unique.values()].toSorted((a, b) => b.index - a.index);
+}
+
 async function findInLists(search: Search): Promise<Matches> {
   const { query, limit } = search;
   const lists: Matches[] = [];
   for (const api of query.api) lists.push(await findInIndex(search, api));
   // A record with several entries may be in more than one list.
-  const unique = new Map(lists.flatMap(({ lines }) => lines.map((line) => [referenceText(line), line])));
-  const lines = [...unique.values()].toSorted((a, b) => b.index - a.index);
+  const lines = newestFirst(lists.flatMap((list) => list.lines));
   return {
     lines: lines.slice(0, limit),
     leftOut: lists.reduce((sum, { leftOut }) => sum + leftOut, 0),

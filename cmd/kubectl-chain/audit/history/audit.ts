@@ -33,13 +33,15 @@ export async function audit(terminal: Terminal, words: readonly string[], option
     const query = await queryOf(session, words, options, isLog);
     const limit = limitOf(options);
     const found = await find(session.reader, query, limit, options);
-    const provenComplete = found.isChained && isFresh && !found.hasMore && !restsOnReports(options);
+    // Without its proposal, we cannot tell whether a record matches a search by votes.
+    const unread = query.votes === undefined ? 0 : found.proposals.unread;
+    const provenComplete = found.isChained && isFresh && !found.hasMore && unread === 0 && !restsOnReports(options);
     const { count, hasMore } = await log.print(found, query, limit, { provenComplete, truncated: found.hasMore });
     noteAmendments(terminal, found.lines);
     terminal.stderr(undecidedNote(found.lines) + otherCompanyNote(found.lines));
     const notes = [
       ...(count === 0 ? await whyEmpty(session, query, options) : []),
-      ...completenessNotes({ ...found, hasMore }, query, count, options, isLog),
+      ...completenessNotes({ ...found, hasMore, unread }, query, count, options, isLog),
     ];
     for (const note of notes) tell(terminal, `note: ${note}`);
     if (options.follow === true || options.watch === true) await follow(session, query, found, options, log);
@@ -89,7 +91,7 @@ function noteAmendments(terminal: Terminal, lines: readonly RecordJson[]): void 
 const restsOnReports = ({ findings, persisted }: AuditOptions): boolean => findings === true || persisted !== undefined;
 
 function completenessNotes(
-  { leftOut, hasMore, isChained, unread = 0 }: SearchResult,
+  { leftOut, hasMore, isChained, unread }: SearchResult & { readonly unread: number },
   { chain }: Query,
   count: number,
   options: AuditOptions,

@@ -9,7 +9,7 @@ import { KEY } from '../../../../src/execution/state-keys.ts';
 import { changesOf } from '../../../../src/ledger/audit-index.ts';
 import { incidentsIn } from '../../../../src/modules/emergency/holders.ts';
 import { breakGlassKey } from '../../../../src/modules/emergency/state-keys.ts';
-import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import type { Proposal, Vote } from '../../../../src/modules/proposals/types.ts';
 import { listedDocuments } from '../../../../src/review/chain/state-documents.ts';
 import type { ProposalCache } from '../../../../src/review/records/proposal-cache.ts';
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
@@ -19,7 +19,7 @@ import { hasBallotOf, mentions, reasonsOf, type VoteFilter } from './vote-filter
 /** A brake stops the clock of a rollback, so we look for one this long after its time would have ended. */
 const BRAKED_MS = 31 * 86_400_000;
 /** These transactions have a text that is in no proposal. */
-const KINDS_WITH_REASON = ['breakglass', 'brake', 'comment', 'data-loss', 'dispute'];
+const KINDS_WITH_REASON = ['breakglass', 'brake', 'comment', 'data-loss', 'dispute', 'finding', 'store-refusal'];
 
 interface Period {
   readonly sinceMs: number;
@@ -33,18 +33,18 @@ export interface Lead extends Partial<Period> {
   readonly rollback?: Period;
 }
 
-/** The lists of proposals come first, the newest at the top. `unread` counts the proposals that no node has. */
+/** The lists of proposals come first, the newest at the top. */
 export async function leadsFor(
   reader: ChainReader,
   proposals: ProposalCache,
   filter: VoteFilter,
-): Promise<{ readonly leads: readonly Lead[]; readonly unread: number }> {
+): Promise<readonly Lead[]> {
   const all = filter.proposal === undefined ? await proposals.loadAll() : [filter.proposal];
   const read = await proposals.load(all);
   // Every row of --approver has that ballot, whereas its reason may be that of another vote, such as its rollback's.
   const isLead = (proposal: Proposal): boolean =>
     filter.proposal !== undefined ||
-    (filter.reason === undefined ? hasBallotOf(filter, proposal) : mentions(filter, textsOf(proposal)));
+    (filter.reason === undefined ? hasBallotOf(filter, proposal) : mayMention(filter, proposal));
   const found = read.filter(isLead).toReversed();
   const leads: Lead[] = found.map((proposal) => ({
     index: { proposal: String(proposal.id) },
@@ -62,13 +62,21 @@ export async function leadsFor(
     const incidents = (await listedDocuments(reader, KEY.orgs, breakGlassKey)).flatMap(incidentsIn);
     named.push(...incidents.flatMap(({ incident, uses }) => (mentions(filter, [incident]) ? uses : [])));
   }
-  return { leads: [...leads, ...joined(await around(reader, named))], unread: all.length - read.length };
+  return [...leads, ...joined(await around(reader, named))];
 }
 
-/** Everything that a row of this proposal may show as its reason. */
+/** A proposal keeps only each member's last ballot. If one was replaced, only the records have the earlier reason. */
+function mayMention(filter: VoteFilter, proposal: Proposal): boolean {
+  const hasReplacedBallot = ballotsOf(proposal).some(({ sequence }) => sequence > 1);
+  return hasReplacedBallot || mentions(filter, textsOf(proposal));
+}
+
+const ballotsOf = ({ votes, laterVotes = [] }: Proposal): readonly Vote[] => [...votes, ...laterVotes];
+
+/** The texts of this proposal that a row may show as its reason. */
 const textsOf = (proposal: Proposal): readonly string[] => [
   ...reasonsOf(proposal),
-  ...[...proposal.votes, ...(proposal.laterVotes ?? [])].map(({ reason }) => reason),
+  ...ballotsOf(proposal).map(({ reason }) => reason),
   ...proposal.config.flatMap((change) => (change.type === 'amendment-put' ? [change.text] : [])),
   proposal.source?.url ?? '',
 ];

@@ -5,11 +5,15 @@ import type { ProposedChange } from '../../../../src/modules/proposals/types.ts'
 import type { RecordJson } from '../../../../src/review/records/record.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
-import { FakeTransport } from '../../client/fake-node.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import { FakeTransport, tampering } from '../../client/fake-node.ts';
+import { grantAccess } from '../../modules/access/grants.ts';
+import { spooled } from '../../modules/admission/spools.ts';
 import { decide } from '../../modules/committee/set-changes.ts';
+import { issue, use } from '../../modules/emergency/tickets.ts';
 import { findingBy, found, replacesOf } from '../../modules/findings/findings.ts';
-import { CLUSTER, persisted, sha256 } from '../../state-machine/test-chain.ts';
-import { attested, updateRequest } from '../chain-fixtures.ts';
+import { CLUSTER, notPersisted, persisted, sha256 } from '../../state-machine/test-chain.ts';
+import { attested, deployment, keys, updateRequest } from '../chain-fixtures.ts';
 import { cleanUp, keyFile, terminalOf } from '../fake-terminal.ts';
 import { Audited, DAY_MS, ENDPOINT } from '../report/quarter.ts';
 
@@ -153,6 +157,75 @@ describe.each([
   });
 });
 
+/** `kubectl rollout restart` of prod-web/web by ann. */
+function restart(): ProposedChange {
+  const restartedAt = (time: string): JsonObject => {
+    const metadata = { annotations: { 'kubectl.kubernetes.io/restartedAt': time } };
+    return { ...deployment('v1'), spec: { template: { metadata } } };
+  };
+  const request = updateRequest('v1', 'v1', 'ann@alpha') as JsonObject;
+  const [oldObject, object] = [restartedAt('2026-01-01T00:00:00Z'), restartedAt('2026-01-02T00:00:00Z')];
+  return attested({ ...request, oldObject, object }).change;
+}
+
+/** Reasons that are not those of a proposed change. */
+function otherReasons(): Audited {
+  const audited = Audited.found();
+  const { chain } = audited;
+  const { change } = audited.written('prod-web', 'ci');
+  chain.propose('alpha', [change]);
+  const proposal = newest(audited);
+  chain.held(proposal).vote('beta', proposal);
+  chain.vote('gamma', proposal, { reason: 'FIRST-1' });
+  const { leaf } = chain.review(change);
+  for (const org of ['beta', 'gamma']) chain.observe(org, [notPersisted(leaf, change.attributes.uid)]);
+  expect(chain.vote('gamma', proposal, { choice: 'reject', sequence: 2 })).toBe('DONE OK');
+
+  const access = grantAccess(chain);
+  expect(chain.review(restart()).result).toMatchObject({ decision: 'ADMITTED', proposal: access });
+
+  chain.configure('alpha', [issue()]);
+  const tickets = newest(audited);
+  for (const org of ['beta', 'gamma', 'delta']) chain.vote(org, tickets);
+  const ticket = use(chain, { id: tickets, orgs: ['alpha' as OrgId] });
+  const attestation = { ...audited.written('prod-web').change, admissionUid: 'ticket' };
+  chain.run({ kind: 'mutation', node: 'alpha' as ValidatorId, attestation, ticket });
+
+  chain.run(findingBy('beta', { detail: 'HOOK-4 is gone' }));
+  const brake = { clusters: ['*'], match: [{ namespaces: ['prod-web'] }], reason: 'STOP-9', forMs: 600_000 };
+  chain.run({ kind: 'brake', org: 'delta' as OrgId, member: 'bob', nonce: 'brake', ...brake });
+  return audited;
+}
+
+describe.each([
+  ['among the newest records', 0],
+  ['behind many newer records', 150],
+])('a search by reason finds, %s,', (_, writes) => {
+  const audited = otherReasons();
+  bury(audited, writes);
+
+  test.each([
+    ['an access and its use', 'INC-7', ['UPDATE', 'PROPOSE']],
+    ['a brake', 'STOP-9', ['BRAKE']],
+    ['the report of a finding', 'HOOK-4', ['FIND']],
+    ['a change with a ticket', 'ticket', ['UPDATE']],
+    ['a replaced ballot and what it approved', 'FIRST-1', ['UPDATE', 'APPROVE']],
+  ])('%s', async (_what, reason, operations) => {
+    const { items } = await listed(audited, `--reason=${reason}`);
+    expect(items.map(({ operation }) => operation)).toEqual(operations);
+  });
+});
+
+test('a long log keeps the matches among its newest records', async () => {
+  const audited = Audited.found();
+  bury(audited, 150);
+  release(audited, 'SHOP-7');
+  // The plugin writes the reason of a gap itself, so no lead points to it.
+  audited.chain.run(spooled(0, '', [{ gap: 'open', atMs: audited.chain.nowMs, count: 0 }], { keyId: keys.keyId }));
+  expect((await listed(audited, '--reason=spool')).items).toMatchObject([{ operation: 'GAP-OPEN' }]);
+  expect((await listed(audited, '--reason=SHOP-7')).items).toHaveLength(2);
+});
+
 test('an old ticket is found without reading the newer records', async () => {
   const audited = Audited.found();
   const index = release(audited, 'SHOP-7');
@@ -196,16 +269,20 @@ test('the proven history of a long namespace gives way to the index, and the ans
 test('a pipe, -o wide and JSON have the facts of the terminal, after the columns that they always had', async () => {
   const audited = Audited.found();
   release(audited, 'SHOP-7:   new  cart');
-  audited.world.env['KUBECTL_CHAIN_KEY'] = keyFile(audited.world, 'ann of alpha', null);
+  const key = `--key=${keyFile(audited.world, 'ann of alpha', null)}`;
   const [change, approval] = ['image web:1 -> web:2', 'beta/bob, gamma/ann (proposal/1)'];
   const written = { out: '', err: '' };
-  await main({ ...terminalOf(audited.world, written), isStdoutTerminal: true, columns: 200 }, ['audit', '-n=prod-web']);
+  await main({ ...terminalOf(audited.world, written), isStdoutTerminal: true, columns: 200 }, [
+    'audit',
+    '-n=prod-web',
+    key,
+  ]);
   expect(written.out).toContain(`${change}  ${approval}  SHOP-7`);
   for (const [format, before] of [
     ['table', 12],
     ['wide', 18],
   ] as const) {
-    const { out } = await audited.world.run('audit', '-n=prod-web', `-o=${format}`);
+    const { out } = await audited.world.run('audit', '-n=prod-web', `-o=${format}`, key);
     const [headers = [], cells = []] = out.split('\n').map((line) => line.split(/ {3,}/).slice(before));
     expect(headers).toEqual(['SIGNED-WITH', 'AUTHOR', 'APPROVERS', 'RATIFIERS', 'APPROVAL', 'CHANGE', 'REASON']);
     expect(cells).toEqual([
@@ -219,9 +296,42 @@ test('a pipe, -o wide and JSON have the facts of the terminal, after the columns
       'new  cart',
     ]);
   }
-  expect((await listed(audited, '-n=prod-web')).items).toMatchObject([
+  expect((await listed(audited, '-n=prod-web', key)).items).toMatchObject([
     { author: 'alpha/ann', approvers: [{ member: 'beta/bob' }, { member: 'gamma/ann' }], approval, change: [change] },
   ]);
+});
+
+test('a pipe and JSON show no values with a key that was only configured', async () => {
+  const audited = Audited.found();
+  release(audited, 'SHOP-7');
+  audited.world.env['KUBECTL_CHAIN_KEY'] = keyFile(audited.world, 'ann of alpha', null);
+  const { out } = await audited.world.run('audit', '-n=prod-web');
+  expect(out).toMatch(/ image {3,}SHOP-7$/m);
+  expect((await listed(audited, '-n=prod-web')).items).toMatchObject([{ change: ['image'] }]);
+});
+
+test.each(['table', 'json'])('-o %s says why the given key shows no values', async (format) => {
+  const audited = Audited.found();
+  const index = release(audited, 'SHOP-7');
+  const locked = keyFile(audited.world, 'ann of alpha', 'secret');
+  for (const what of ['-n=prod-web', String(index)])
+    for (const key of [locked, 'mistyped']) {
+      const { code, err } = await audited.world.run('audit', what, `-o=${format}`, `--key=${key}`);
+      expect([code, err]).toEqual([0, expect.stringContaining('values are hidden')]);
+    }
+});
+
+test('a search is not proven complete if no node has the proposal of a record', async () => {
+  const audited = Audited.found();
+  release(audited, 'SHOP-7');
+  for (let days = 0; days < 3; days += 1) audited.later(DAY_MS);
+  const search = ['deployment/web', '-n=prod-web', '--reason=SHOP-7'];
+  expect(await listed(audited, ...search)).toMatchObject({ items: [{ reason: 'SHOP-7' }], provenComplete: true });
+  const withoutArchive = tampering('/v1/archive', (answer: object) => ({ ...answer, items: [] }));
+  audited.world.transport = new FakeTransport().add(ENDPOINT, audited.node, withoutArchive);
+  const { out, err } = await audited.world.run('audit', ...search, '-o=json');
+  expect(JSON.parse(out)).toMatchObject({ items: [], provenComplete: false });
+  expect(err).toContain('1 old proposal');
 });
 
 test('a reason cannot forge a row, and is still found', async () => {

@@ -52,6 +52,7 @@ export class Log {
   #contentReader: Promise<ContentReader> | undefined;
   #isContinued = false;
   #hasHeaders = false;
+  #hasNotedHiddenValues = false;
 
   constructor(session: Session, options: AuditOptions, isLog: boolean) {
     this.#session = session;
@@ -72,6 +73,7 @@ export class Log {
     else if (only !== undefined && rows.length === 1)
       await printOne(this.#session.terminal, this.#options, auditView, only);
     else await printList(this.#session.terminal, this.#options, auditView, rows);
+    await this.#noteHiddenValues();
   }
 
   /** `extra` has the fields of the list in JSON. */
@@ -82,6 +84,7 @@ export class Log {
       this.#isLog && this.#options.findings === true && !isFiltered(this.#options)
         ? await this.#printFindings(layout, found, findings, limit)
         : await this.#printHistory(layout, found, findings, query, limit, extra);
+    await this.#noteHiddenValues();
     if (printed.count === 0 && this.#isLog && !this.#isContinued) this.#session.terminal.stderr('No resources found\n');
     for (const finding of findings) this.#seenFindings.add(versionOf(finding));
     this.#isContinued = true;
@@ -213,8 +216,14 @@ export class Log {
         `${texts[i]}${lines.length === 0 ? '' : `${paintDiff(terminal, lines.map(inline))}\n`}`,
     );
     await printPaged(terminal, { pager: pager && diff && !follow && !watch }, 'stdout', header + entries.join(''));
+  }
+
+  /** Says once why the values are hidden, if a row needed them. */
+  async #noteHiddenValues(): Promise<void> {
     const { note } = (await this.#contentReader) ?? {};
-    if (note !== undefined && !this.#isContinued) tell(terminal, `note: ${note}`);
+    if (note === undefined || this.#hasNotedHiddenValues) return;
+    tell(this.#session.terminal, `note: ${note}`);
+    this.#hasNotedHiddenValues = true;
   }
 
   #table(headers: readonly string[], rows: readonly Cells[]): readonly string[] {
