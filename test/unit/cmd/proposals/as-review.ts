@@ -9,6 +9,7 @@ export const asReview = ({ counts: _counts, remarks, ...objects }: ObjectsReview
     type: 'change',
     state: 'OPEN',
     execution: 'OPEN',
+    outcome: '',
     cluster: 'prod',
     electors: ['acme', 'beta'],
     waitingFor: ['acme/bob'],
