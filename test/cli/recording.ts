@@ -9,6 +9,8 @@ const EXAMPLES: readonly (readonly [RegExp, string])[] = [
   [/\b\d{4}-\d\d-\d\d(?!\d)/g, '2027-03-01'],
   [/(?<=[ T])\d\d:\d\d:\d\d(\.\d+)?/g, '12:00:00'],
   [/(?<=[ T])\d\d:\d\d\b/g, '12:00'],
+  // The period of a report has other words if it spans midnight.
+  [/\b(on|from)\s+\d+\s+[A-Z][a-z]+\s[\w\s:]+?\sUTC\b/g, 'on 1 March 2027 from 11:00 to 12:00 UTC'],
   [/127\.0\.0\.1:\d+/g, '127.0.0.1:7001'],
   // A refusal has the name of the entry whose answer came first.
   [/\.confirm(?=\.gate\.kubectl-chain\.dev" denied)/g, ''],

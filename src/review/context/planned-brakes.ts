@@ -44,7 +44,7 @@ const LATER_RIGHTS: readonly (readonly [GrantName, string])[] = [
 
 function laterRightsText(grants: GrantList | undefined): Text {
   const { groups = [], followUps = [] } = grants ?? {};
-  const held = new Set([...groups.flatMap(({ names }) => names), ...followUps.map(({ name }) => name)]);
+  const held = new Set<GrantName>([...groups.flatMap(({ names }) => names), ...followUps.map(({ name }) => name)]);
   const rights = LATER_RIGHTS.filter(([name]) => held.has(name)).map(([, text]) => text);
   if (rights.length === 0) return '';
   return say`. Its later rights also pass the brake while they last: ${words(rights.join(', '))}`;

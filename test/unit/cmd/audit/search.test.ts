@@ -178,7 +178,7 @@ function otherReasons(): Audited {
   chain.held(proposal).vote('beta', proposal);
   chain.vote('gamma', proposal, { reason: 'FIRST-1' });
   const { leaf } = chain.review(change);
-  for (const org of ['beta', 'gamma']) chain.observe(org, [notPersisted(leaf, change.attributes.uid)]);
+  for (const org of ['beta', 'gamma']) chain.observe(org, [notPersisted(leaf)]);
   expect(chain.vote('gamma', proposal, { choice: 'reject', sequence: 2 })).toBe('DONE OK');
 
   const access = grantAccess(chain);
