@@ -21,10 +21,21 @@ const WITH_A_PIPELINE = {
   require: { approvers: [{ teams: ['shop'] }], excludeAuthor: 'none' },
 };
 
+/** Only the founders are auditors and operators, whose power reaches every team. */
+function genesis() {
+  const founded = company([...FOUNDERS, 'ci', ...PAY, ...SHOP]).genesis;
+  const roles = ['member', 'emergency'] as const;
+  const orgs = founded.orgs.map((org) => ({
+    ...org,
+    members: org.members.map((one) => (FOUNDERS.includes(one.name) ? one : { ...one, roles })),
+  }));
+  return { ...founded, orgs };
+}
+
 /** One company, whose teams pay and shop own the namespaces of their names. In blog, one vote is enough. */
 export class Teams extends Audited {
   constructor() {
-    super(...gated(company([...FOUNDERS, 'ci', ...PAY, ...SHOP]).genesis));
+    super(...gated(genesis()));
     const { chain } = this;
     const state = decideBy(
       chain,
