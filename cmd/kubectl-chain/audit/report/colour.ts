@@ -25,8 +25,8 @@ const COUNTS: Readonly<Record<Exception, Rule>> = {
   ticket: never,
   // Only if a policy asked for votes, and the change had none.
   'no-quorum': ({ type, secondPerson }) => type === 'change' && secondPerson === false,
-  // Only the time in which an enforced policy was suspended. A new policy on trial asks for no votes yet.
-  warned: ({ basis }) => basis === '',
+  // A policy on trial does not count by itself, but a change that it let pass without any votes does.
+  warned: ({ basis }) => basis === 'warning' || basis === '',
 
   // The votes that the policies asked for were given.
   access: never,

@@ -136,12 +136,12 @@ test('a stricter policy on trial does not colour a change that had its votes', a
   expect([summary.exceptions.warned, summary.verdict.level]).toEqual([1, 'green']);
 });
 
-test('a policy on trial in a namespace that was not governed colours no other report', async () => {
+test('a policy on trial colours nothing until a change passes without its votes, and then only that scope', async () => {
   const cluster = twoNamespaces();
-  put(cluster, 'trial', specFor('dev', { mode: 'warn' }));
-  const flags = during(cluster, () => cluster.change('dev'));
-  expect((await cluster.report(...flags, '-A')).summary.exceptions.warned).toBe(1);
-  expect(await levels(cluster, flags, ['-A', '-n=dev'])).toEqual(['green', 'amber']);
+  const begun = during(cluster, () => put(cluster, 'trial', specFor('dev', { mode: 'warn' })));
+  expect(await levels(cluster, begun)).toEqual(['green', 'green', 'green']);
+  const used = during(cluster, () => cluster.change('dev'));
+  expect(await levels(cluster, used)).toEqual(['green', 'green', 'amber']);
 });
 
 test.each([
