@@ -172,7 +172,7 @@ describe('in an emergency', () => {
       await forceDelete('stuck');
 
       for (const node of QUORUM) await playground.startNode(node);
-      const waiting = new RegExp(`ticket ${issued}.1, records \\d+\\).*kubectl chain approve (\\d+)`);
+      const waiting = new RegExp(`"ticket ${issued}.1", records \\d+\\).*kubectl chain approve (\\d+)`);
       let vote = 0;
       await until('the others are asked', async () => {
         vote = Number(waiting.exec((await playground.chain(null, ['status'])).stderr)?.[1] ?? 0);
