@@ -1,13 +1,10 @@
 #!/usr/bin/env node
 /** kubectl chain: reads and verifies, proposes, signs and votes. Trusts no node. */
-import { existsSync } from 'node:fs';
-import { enableCompileCache } from 'node:module';
 import { join } from 'node:path';
-import { userHome } from './kubectl-chain/core/terminal/user-home.ts';
+import { runScript } from './kubectl-chain/cached-script.ts';
 
-// Compiled code is in the user's own directory, because anybody who can write it could run code as the user. The same path as homeFolder, without its imports.
-const home = process.env['KUBECTL_CHAIN_HOME'] ?? join(userHome(process.env), '.kube', 'chain');
-if (home !== '' && existsSync(home)) enableCompileCache(join(home, 'cache'));
+/** Only in the built plugin, whose other code is in one script beside this file. */
+declare const SCRIPT_HASH: string | undefined;
 
 // A closed pipe (| head) is not an error; an interrupt exits with 130, like any command.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
@@ -17,5 +14,9 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 });
 process.on('SIGINT', () => process.exit(130));
 
-const { runOnTerminal } = await import('./kubectl-chain/node-terminal.ts');
-process.exitCode = await runOnTerminal(process.argv.slice(2));
+const args = process.argv.slice(2);
+const { runOnTerminal } =
+  typeof SCRIPT_HASH === 'string'
+    ? runScript(join(import.meta.dirname, 'commands.cjs'), SCRIPT_HASH, args)
+    : await import('./kubectl-chain/node-terminal.ts');
+process.exitCode = await runOnTerminal(args);

@@ -14,9 +14,10 @@ export async function main(terminal: Terminal, args: readonly string[]): Promise
   const given: Terminal = isCompletion
     ? { ...terminal, completionWords: args.slice(1) }
     : { ...terminal, warnings: [], known: { orgs: [] } };
-  const program = buildProgram(given, async (handler) => {
+  const run: Parameters<typeof buildProgram>[1] = async (handler) => {
     code = (await handler()) ?? exitCode.ok;
-  });
+  };
+  const program = buildProgram(given, run, args[0]);
   try {
     const typed = args[0] === '--version' ? ['version', '--client', ...args.slice(1)] : args;
     const words = isCompletion ? ['__complete'] : kubectlArguments(typed, program);

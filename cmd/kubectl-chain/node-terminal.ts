@@ -1,7 +1,10 @@
+import { isatty } from 'node:tty';
 import { main } from './main.ts';
 import { withKubercFlag } from './core/terminal/arguments.ts';
 import { Progress } from './core/terminal/progress.ts';
 import type { Terminal } from './core/terminal/terminal.ts';
+
+export { isCommand } from './program.ts';
 
 /** Runs the plugin on the terminal of this process; returns its exit code. */
 export async function runOnTerminal(args: readonly string[]): Promise<number> {
@@ -55,10 +58,8 @@ function nodeTerminal(env: Terminal['env'], stdout: Terminal['stdout'], stderr: 
     },
     limitHeapGrowth: async () => (await import('../../src/heap.ts')).limitHeapGrowth(),
     stderr,
-    // Node.js opens a stream when it is first read, and few commands need standard input.
-    get isInteractive() {
-      return process.stdin.isTTY === true && process.stderr.isTTY === true;
-    },
+    // Reading `process.stdin` would open the stream, which few commands need.
+    isInteractive: isatty(0) && isatty(2),
     isStdoutTerminal: process.stdout.isTTY === true,
     columns: process.stdout.columns || undefined,
     get rows() {

@@ -89,8 +89,20 @@ const EMERGENCIES: readonly Example[] = [
   ['suspend a lost or stolen key', 'keys freeze MEMBER'],
 ];
 
-/** All commands with their flags. `run` gets the chosen one, and stores its exit code. */
-export function buildProgram(terminal: Terminal, run: (handler: Handler) => Promise<void>): Command {
+const firstWordOf = ({ usage }: CommandDefinition): string => usage.split(' ', 1)[0] ?? '';
+
+/** Whether a command has this name. An alias is not a name. */
+export const isCommand = (word: string): boolean =>
+  Object.values(GROUPS)
+    .flat(2)
+    .some((definition) => firstWordOf(definition) === word);
+
+/**
+ * All commands with their flags. `run` gets the chosen one, and stores its exit code. If `firstWord` is the name of a command, the others are left
+ * out, which saves time.
+ */
+export function buildProgram(terminal: Terminal, run: (handler: Handler) => Promise<void>, firstWord = ''): Command {
+  const isNamed = isCommand(firstWord);
   const examples = new Map<Command, readonly Example[]>();
   const program = new Command('kubectl chain')
     .description('Propose changes to a cluster, vote on them, and audit who changed what')
@@ -133,6 +145,7 @@ export function buildProgram(terminal: Terminal, run: (handler: Handler) => Prom
   for (const [heading, subjects] of Object.entries(GROUPS)) {
     program.commandsGroup(heading);
     for (const definition of subjects.flat()) {
+      if (isNamed && firstWordOf(definition) !== firstWord) continue;
       const command = addCommand(program, definition);
       if (heading === OPTIONAL) command.helpGroup(OPTIONAL);
       examples.set(command, definition.examples);

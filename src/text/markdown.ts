@@ -95,7 +95,7 @@ const ALTERED_BY_CHATS = /\\|:[a-z+-][\w+-]*:|\$.*\$/;
 const IN_CODE: Replacements = [
   [/`/g, "'"],
   // A word joiner is invisible. The @ of an email address needs none.
-  [/(?<![a-z\d])@|@(?=all|channel|everyone|here)|＠/gi, '$&\u2060'],
+  [/(?<![a-z\d])@|@(?=all|channel|everyone|here)|\uff20/gi, '$&\u2060'],
   // `<b>` and `a < 5` are harmless, unlike `<!here>`, `<users/all>`, `<at>` and `<target|label>`.
   [/<(?!\/?(?!at>)[a-z]\w*>|[ =\d][^|]*$)/gi, '‹'],
   [/\{(?=\{ *(?:DATE|TIME)\()/g, '{ '],
@@ -107,7 +107,7 @@ const IN_CODE: Replacements = [
  */
 const IN_PROSE: Replacements = [
   // Mentions, and links to channels and hashtags. `#123` is neither.
-  [/[@＠]/g, '[at]'],
+  [/[@\uff20]/g, '[at]'],
   [/</g, '‹'],
   [/(?<![ =-])>/g, '›'],
   [/(?<![\p{L}\p{N}])#(?=\p{L})/gu, '[#]'],
@@ -115,7 +115,7 @@ const IN_PROSE: Replacements = [
   // Chats link whatever looks like a host, even without a scheme. These API groups are not top-level domains.
   [/(?<=www)\.|(?<! )\.(?=\p{L}[\p{L}\p{M}\p{N}\p{Cf}-])(?!(?:apps|batch|policy|autoscaling)(?:[ /]|$))/giu, '[.]'],
   [/(?<=\d)\.(?=\d+\.\d+\.\d)|(?<=\d\.\d+)\.(?=\d+\.\d)|(?<=\d\.\d+\.\d+)\.(?=\d)/g, '[.]'],
-  [/(?<=\w)[。．｡](?=[a-z]{2})/gi, '[$&]'],
+  [/(?<=\w)[\u3002\uff0e\uff61](?=[a-z]{2})/gi, '[$&]'],
   [/:(?=\/|$)|(?<=(?<![a-z])(?:mailto|tel|sms|sips?|xmpp|callto|skype|msteams)):(?! )/gi, '[:]'],
   // An entity can spell any of the signs above.
   [/&(?=#?\w+;)/g, '[&]'],

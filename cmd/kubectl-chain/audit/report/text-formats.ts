@@ -100,7 +100,7 @@ export function* tableLines(report: Report, withHeaders: boolean): Generator<str
 }
 
 /** Where a spreadsheet would begin a formula. It may also split cells at semicolons and line breaks, depending on its language. */
-const FORMULA = /(^|[;\n])(?=[\s"]*[=+\-@＝＋－＠])/g;
+const FORMULA = /(^|[;\n])(?=[\s"]*[=+\-@\uff1d\uff0b\uff0d\uff20])/g;
 /** Text that a spreadsheet would turn into a number, a date or a truth value, such as the ticket 0042. */
 const CONVERTED = /^\s*(?:[$(.]?\d[\d\s.,:/eE+%)-]*|true|false)\s*$/i;
 

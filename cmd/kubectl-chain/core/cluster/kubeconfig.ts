@@ -84,10 +84,13 @@ function namespaceOfPod(env: Terminal['env'], folder: string): string {
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
 
+/** By their text: a command asks for its context many times, and a kubeconfig with many clusters is large. */
+const parsed = new Map<string, File>();
+
 function parseFile(file: string, text: string): File {
   try {
     // Like Go's parser: the last of two equal keys wins, and `<<` merges.
-    return ((parse(text, { uniqueKeys: false, merge: true }) as unknown) ?? {}) as File;
+    return parsed.getOrInsertComputed(text, () => (parse(text, { uniqueKeys: false, merge: true }) ?? {}) as File);
   } catch (cause) {
     throw new ChainError('CLI_FILE', { file, reason: (cause as Error).message.split('\n')[0] ?? '' }, { cause });
   }
