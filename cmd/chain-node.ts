@@ -121,6 +121,7 @@ program
   .requiredOption('--config <file>', 'NodeConfig file')
   .option('--wait-for-genesis', 'wait until the genesis file exists')
   .action(async (options: { config: string; waitForGenesis?: true }) => {
+    (await import('../src/heap.ts')).holdYoungGeneration();
     const [{ readNodeConfig }, { useCompileCache }] = await Promise.all([
       import('../src/config/config.ts'),
       import('../src/node/compile-cache.ts'),

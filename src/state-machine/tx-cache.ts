@@ -9,12 +9,14 @@ import {
 
 const ENTRIES_MAX = 20_000;
 /**
- * Total size of the encoded transactions that are remembered: more than the kept blocks contain under load. A decoded transaction takes about four
+ * Total size of the encoded transactions that are remembered: more than a full pool and the kept blocks usually contain. A decoded transaction takes about four
  * times as much. Without this limit a peer could fill the memory with transactions that no pool accepts.
  */
 const BYTES_MAX = 16 * 1024 * 1024;
 /** Number of blocks after which a transaction is forgotten: by then delayed copies have arrived. */
 const BLOCKS_KEPT = 16;
+/** Under load, fewer blocks are kept, but always the last one. A copy that is later still is only decoded again. */
+const COMMITTED_MAX = 256;
 
 interface Entry {
   readonly decoded: DecodedTransaction;
@@ -53,8 +55,10 @@ export class TxCache {
   /** These are in a committed block, so their decoded form is not needed much longer. */
   committed(hashes: readonly Hash[]): void {
     this.#committed.push(hashes);
-    const old = this.#committed.length > BLOCKS_KEPT ? this.#committed.shift() : undefined;
-    for (const hash of old ?? []) this.#forget(hash);
+    const isTooMuch = (blocks: readonly (readonly Hash[])[]): boolean =>
+      blocks.length > BLOCKS_KEPT || blocks.reduce((sum, { length }) => sum + length, 0) > COMMITTED_MAX;
+    while (this.#committed.length > 1 && isTooMuch(this.#committed))
+      for (const hash of this.#committed.shift() ?? []) this.#forget(hash);
   }
 
   /** This process has just signed the transaction with the key, so its signature need not be verified here. */

@@ -36,7 +36,20 @@ test('P6: the young generation can grow to its full size, in the process and in 
   const start = `import { limitHeapGrowth } from ${JSON.stringify(HEAP)}; limitHeapGrowth();`;
   const [own = 0, thread = 0] = megabytesOf(`${start}\n${WORK}\n${inThread}`);
   expect(own).toBeGreaterThan(10);
-  expect(own).toBeLessThan(70);
+  expect(own).toBeLessThan(35);
   expect(thread).toBeGreaterThan(30);
   expect(thread).toBeLessThan(40);
+});
+
+test('the young generation does not grow while it is held, and grows after that', () => {
+  const code = `
+    import { holdYoungGeneration, limitHeapGrowth } from ${JSON.stringify(HEAP)};
+    holdYoungGeneration();
+    ${WORK}
+    limitHeapGrowth();
+    for (let n = 0; n < 80; n += 1) await new Promise((resolve) => setTimeout(() => resolve(work()), 1));
+    console.log(most);`;
+  const [held = 0, limited = 0] = megabytesOf(code);
+  expect(held).toBeLessThan(10);
+  expect(limited).toBeGreaterThan(10);
 });

@@ -1,6 +1,7 @@
 import { openSync, fstatSync, closeSync, readSync, readFileSync } from 'node:fs';
 import { Agent, get } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { HEAP_ENVIRONMENT } from '../../src/heap.ts';
 import { LOOPBACK_VARIABLE } from '../../src/node/readers/port-forward.ts';
 import { childrenOf, isAlive, startProcess, terminate, type ProcessIdentity } from '../control-plane/process.ts';
 import type { PlaygroundLayout } from './layout.ts';
@@ -16,7 +17,7 @@ export function nodeArguments(layout: PlaygroundLayout, org: string): string[] {
 
 /** Unless a node `needsKeys`, it takes a call from 127.0.0.1 for a port-forward, as it would in a pod. */
 export function startProgram(program: ProgramState, detached: boolean, needsKeys = false): Promise<ProcessIdentity> {
-  const env = needsKeys ? {} : { [LOOPBACK_VARIABLE]: 'true' };
+  const env = { ...HEAP_ENVIRONMENT, ...(needsKeys ? {} : { [LOOPBACK_VARIABLE]: 'true' }) };
   return startProcess({ command: NODE, args: program.args, logFile: program.logFile, detached, env });
 }
 

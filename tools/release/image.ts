@@ -24,6 +24,7 @@ import {
   type Contents,
 } from './sources.ts';
 import { tar, type Entry } from '../../src/files/tar.ts';
+import { HEAP_ENVIRONMENT } from '../../src/heap.ts';
 
 const USER_ID = 65532;
 /** The package has several modules; Node.js 26 loads this one. */
@@ -96,7 +97,7 @@ function imageOf(version: string, tag: string, architecture: string, layers: rea
       config: {
         User: `${USER_ID}:${USER_ID}`,
         // Any other user has no home in /etc/passwd, and only /tmp may be writable.
-        Env: ['PATH=/bin', 'HOME=/tmp'],
+        Env: ['PATH=/bin', 'HOME=/tmp', ...Object.entries(HEAP_ENVIRONMENT).map((pair) => pair.join('='))],
         Entrypoint: ['chain-node'],
         WorkingDir: '/',
         Labels: { 'org.opencontainers.image.version': version, 'org.opencontainers.image.licenses': 'Apache-2.0' },

@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { HEAP_ENVIRONMENT } from '../../../src/heap.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 let dir: string;
@@ -36,4 +37,12 @@ test.each([
   rmSync(join(dir, 'bin'), { recursive: true });
   const archived = ['archive/kubectl-chain', 'archive/lib/kubectl-chain.mjs'] as const;
   expect(startedOn(loader, 'tools/release/kubectl-chain', ...archived, 'archive/node')).toBe(used);
+});
+
+test('a node starts with the same settings of its heap as in the image', () => {
+  write('cmd/chain-node', readFileSync(join(root, 'cmd/launch'), 'utf8'));
+  write('dist/programs/chain-node/chain-node.mjs', 'console.log(JSON.stringify(process.env));');
+  const env = { PATH: `${dirname(process.execPath)}:/usr/bin:/bin` };
+  const shown = execFileSync(join(dir, 'cmd/chain-node'), { env, encoding: 'utf8' });
+  expect(JSON.parse(shown)).toMatchObject(HEAP_ENVIRONMENT);
 });

@@ -72,6 +72,17 @@ test('transactions in a block are forgotten some blocks later, and the others ar
   expect(cache.decode(waiting)).toBe(other);
 });
 
+test('under load only the transactions of the last block are kept', () => {
+  const { cache } = counting();
+  const lines = Array.from({ length: 301 }, (_, n) => line(n));
+  const decoded = lines.map((bytes) => cache.decode(bytes));
+  const known = (): number => lines.filter((bytes, n) => cache.decode(bytes) === decoded[n]).length;
+  cache.committed(decoded.slice(1).map(({ hash }) => hash));
+  expect(known()).toBe(301);
+  cache.committed(decoded.slice(0, 1).map(({ hash }) => hash));
+  expect(known()).toBe(1);
+});
+
 test('P8: transactions that are not needed are removed by their size in bytes, the oldest first, whatever a peer sends', () => {
   const lines = Array.from({ length: 40 }, (_, n) => line(100 + n));
   const size = lines[0]?.length ?? 0;
