@@ -8,7 +8,7 @@ import { failureAnswer, handleReview } from './handle.ts';
 import { InFlightReviews } from './in-flight.ts';
 import type { WebhookLogger } from './options.ts';
 import { withReattestation } from './reattest.ts';
-import { peekUid, peekUser, type ReviewReader } from './review/read-review.ts';
+import { peekUid, peekUser, type ReadReview, type ReviewReader } from './review/read-review.ts';
 import type { StepContext } from './steps/step.ts';
 import { overloadedAnswer, withUnknown } from './messages.ts';
 
@@ -99,14 +99,14 @@ export class Gate implements ReviewHook {
     // this, because it records an undecided write and lets it pass. For a large request it is impossible, because its
     // bytes have moved to another thread.
     const isRepeatable = context.route === 'closed' && !bytes.buffer.detached;
-    const answer = await within(review.subject.user, () =>
+    const handle = (one: ReadReview): Promise<Answer> => handleReview(one, answerByMs, context, logger);
+    const reattested = (): Promise<Answer> =>
       withReattestation(review, {
-        isOutdated: () =>
-          isRepeatable && (appVersion !== context.ledger.appVersion() || policies !== context.policies?.()),
+        isOutdated: () => appVersion !== context.ledger.appVersion() || policies !== context.policies?.(),
         readAgain: () => reader.read(bytes, answerByMs, 'gate'),
-        handle: (one) => handleReview(one, answerByMs, context, logger),
-      }),
-    );
+        handle,
+      });
+    const answer = await within(review.subject.user, isRepeatable ? reattested : () => handle(review));
     const isUnguessable = review.hasNewUid === true;
     return { uid: review.subject.admissionUid, answer: withUnknown(answer, review.unknown), isUnguessable };
   }

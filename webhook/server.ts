@@ -120,19 +120,23 @@ export function createWebhook(options: WebhookOptions): Webhook {
   app.removeAllContentTypeParsers();
   // This parser leaves the body unread on purpose. `answering` reads it, so that one function both reserves and
   // releases its memory.
-  app.addContentTypeParser('application/json', async (request: Request) => {
-    if (request.headers['content-encoding'] !== undefined) throw new ChainError('WEBHOOK_CONTENT_ENCODING', {});
+  app.addContentTypeParser('application/json', (request, _body, done) => {
+    done(request.headers['content-encoding'] === undefined ? null : new ChainError('WEBHOOK_CONTENT_ENCODING', {}));
   });
   app.addContentTypeParser('*', async () => {
     throw new ChainError('WEBHOOK_CONTENT_TYPE', {});
   });
   // A node that is stopping or not ready closes the connection after its answer. Otherwise the next call would come
   // here too, although another node could answer it. An unready node keeps the connections of health probes open.
-  app.addHook('onSend', async (request, reply) => {
+  app.addHook('onSend', (request, reply, _payload, done) => {
     const isUnready = request.method === 'POST' && !options.ready().ready;
     if (closing || isUnready || predatesKey(socketOf(request))) void reply.header('connection', 'close');
+    done();
   });
-  app.addHook('onRequest', async (request) => connections.markActive(socketOf(request)));
+  app.addHook('onRequest', (request, _reply, done) => {
+    connections.markActive(socketOf(request));
+    done();
+  });
 
   /**
    * Returns a function that creates the handler of a route. Pass that function a `confirmPath` if the API server makes

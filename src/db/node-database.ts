@@ -18,6 +18,8 @@ import type { BlockWrites, TreeSource } from '../ports/state.ts';
 export const databaseFolder = 'db';
 
 const deletedAtOnce = 2_048;
+/** Several parts of a node read each leaf within a second of its block. Unpacking it would cost each of them as much as storing it. */
+const newestLeavesMax = 512;
 
 export interface CommittedBlock {
   readonly height: number;
@@ -48,6 +50,8 @@ export class NodeDatabase implements TreeSource {
   readonly #bodies: Bodies;
   readonly #onOpened: () => void;
   readonly #onClose: () => void;
+  /** A ring: each leaf replaces the one that is `newestLeavesMax` older. */
+  readonly #newestLeaves: BlockWrites['leaves'][number][] = [];
   #lastHeight: number;
   #durableHeight: number;
   #spaces: Spaces;
@@ -99,6 +103,7 @@ export class NodeDatabase implements TreeSource {
     if (height !== last + 1 && !(last === -1 && height === 1)) throw new ChainError('STORE_HEIGHT', { height, last });
     const writes = this.#writesOf(block, this.#spaces.live);
     this.#lastHeight = height;
+    for (const leaf of block.writes.leaves) this.#newestLeaves[leaf[0] % newestLeavesMax] = leaf;
     await this.table.write(writes, lingerMs);
     this.#durableHeight = Math.max(this.#durableHeight, height);
   }
@@ -195,6 +200,8 @@ export class NodeDatabase implements TreeSource {
   }
 
   readLeaf(index: number): Uint8Array | undefined {
+    const newest = this.#newestLeaves[index % newestLeavesMax];
+    if (newest?.[0] === index) return newest[1];
     const record = this.table.get(numberKey('leaf', index));
     return record === undefined ? undefined : decodeLeaf(index, record, this.chain);
   }
@@ -299,6 +306,7 @@ export class NodeDatabase implements TreeSource {
   /** Waits for commits in progress, closes the files and releases the lock. */
   async close(): Promise<void> {
     await this.table.close();
+    this.#newestLeaves.length = 0;
     this.#onClose();
   }
 

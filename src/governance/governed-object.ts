@@ -30,22 +30,25 @@ export function concernsObject(policies: readonly Policy[], write: ChangeAttribu
   );
 }
 
-function reaches({ mode: _mode, ...spec }: PolicySpec, write: ChangeAttributes): boolean {
+function reaches(spec: PolicySpec, write: ChangeAttributes): boolean {
   const isClusterScoped = write.namespace === '' || (write.group === '' && write.resource === 'namespaces');
   const match = spec.match.filter(({ scopes }) => scopes === undefined || isClusterScoped);
+  const { mode: _mode, ...enforced } = spec;
   return (
-    governsObject({ ...spec, match }, write) && isAbout({ ...withoutExemptions(spec), match: [{}] }, editOf(write))
+    governsObject({ ...enforced, match }, write) && isAbout({ ...withoutExemptions(spec), match: [{}] }, editOf(write))
   );
 }
 
+type Matching = Parameters<typeof isAbout>[0];
+const unexempted = new WeakMap<PolicySpec, Matching>();
+
 /** The policy with only those exclusions that take whole objects out of it, whoever writes whatever to them. */
-export function withoutExemptions({
-  exclude,
-  deployers: _deployers,
-  ...spec
-}: PolicySpec): Parameters<typeof isAbout>[0] {
-  const namesObjects = (entry: Selector): boolean => Object.keys(entry).every((field) => PLACE_FIELDS.includes(field));
-  return { ...spec, exclude: exclude.filter(namesObjects) };
+export function withoutExemptions(policy: PolicySpec): Matching {
+  return unexempted.getOrInsertComputed(policy, ({ exclude, deployers: _deployers, ...spec }) => {
+    const namesObjects = (entry: Selector): boolean =>
+      Object.keys(entry).every((field) => PLACE_FIELDS.includes(field));
+    return { ...spec, exclude: exclude.filter(namesObjects) };
+  });
 }
 
 /** An update of the object itself that has no other effect. Without the attributes of a write, nobody in particular makes it. */

@@ -48,9 +48,14 @@ export const zoneRule = (fields: Partial<ZoneRule>): ZoneRule => ruleOf((field) 
 
 export function matchesRules(rules: readonly ZoneRule[], request: ZoneRequest): boolean {
   const { group, resource, subresource, namespace, name } = request;
-  const resources = [`${group}/${resource}/${subresource}`];
-  const operations = [operationOf(request)];
-  return containsRule(rules, { operations, resources, namespaces: [namespace], names: [name] });
+  const place = `${group}/${resource}/${subresource}`;
+  return rules.some(
+    (rule) =>
+      matchesAnyGlob(rule.namespaces, namespace) &&
+      matchesAnyGlob(rule.resources, place) &&
+      matchesAnyGlob(rule.names, name) &&
+      matchesAnyGlob(withVariants(rule).operations, operationOf(request)),
+  );
 }
 
 function operationOf(request: ZoneRequest): string {

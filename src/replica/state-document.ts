@@ -5,10 +5,13 @@ import type { StateKey } from '../types/brand.ts';
 
 type Reader = Pick<LedgerReader, 'stateGet'>;
 
+/** Each write asks for the same few documents, and gets the same bytes until the next block. */
+const texts = new WeakMap<Uint8Array, string>();
+
 /** A document of the committed state, as the state machine wrote it; undefined if the key does not exist. */
 export function stateText(reader: Reader, key: string): string | undefined {
   const bytes = reader.stateGet(key);
-  return bytes === undefined ? undefined : utf8Decode(bytes);
+  return bytes === undefined ? undefined : texts.getOrInsertComputed(bytes, utf8Decode);
 }
 
 /** The parsed document. Its type is not checked, because only the state machine writes there. */

@@ -1,4 +1,4 @@
-import { ChainError, isChainError } from '../../src/errors/chain-error.ts';
+import { ChainError } from '../../src/errors/chain-error.ts';
 import type { Readable } from 'node:stream';
 import { largeBytesMax, type WebhookLimits } from '../options.ts';
 
@@ -39,7 +39,8 @@ export class BodyBudget {
   reserve(): Reservation {
     return new Reservation((bytes, total) => {
       const bytesMax = total > this.#smallBytesMax ? largeBytesMax(this.#bytesMax) : this.#bytesMax;
-      if (bytes > 0 && this.#used + bytes > bytesMax + this.#abandoned())
+      const excess = this.#used + bytes - bytesMax;
+      if (bytes > 0 && excess > 0 && excess > this.#abandoned())
         throw new ChainError('WEBHOOK_BODIES_FULL', { bytesMax });
       this.#used += bytes;
     });
@@ -102,31 +103,39 @@ export async function readBody(
     reservation.growTo(size);
   };
   if (onHead === undefined) reserve(0);
-  let expired = false;
-  const timer = setTimeout(() => {
-    expired = true;
-    stream.destroy();
-  }, bodyTimeoutMs);
   const chunks: Buffer[] = [];
   let bytes = 0;
-  try {
-    // The stream stays open after an error, so that the caller gets an answer.
-    for await (const chunk of stream.iterator({ destroyOnReturn: false })) {
-      if (bytes === 0) onHead?.(chunk as Buffer);
-      bytes += (chunk as Buffer).length;
+  const { promise: ended, resolve, reject } = Promise.withResolvers<void>();
+  const onData = (chunk: Buffer): void => {
+    try {
+      if (bytes === 0) onHead?.(chunk);
+      bytes += chunk.length;
       reserve(bytes);
-      chunks.push(chunk as Buffer);
-      onChunk?.(chunk as Buffer);
+      chunks.push(chunk);
+      onChunk?.(chunk);
+    } catch (error) {
+      // The stream stays open, so that the caller gets an answer.
+      stream.pause();
+      reject(error);
     }
-  } catch (error) {
-    if (expired) throw new ChainError('WEBHOOK_BODY_SLOW', { timeoutMs: bodyTimeoutMs }, { cause: error });
-    if (isChainError(error)) throw error;
-    // The caller hung up, or its stream was reset.
-    throw new ChainError('WEBHOOK_BODY_BROKEN', {}, { cause: error });
+  };
+  // The caller hung up, or its stream was reset.
+  const onBroken = (cause?: unknown): void => {
+    if (!stream.readableEnded) reject(new ChainError('WEBHOOK_BODY_BROKEN', {}, { cause }));
+  };
+  const timer = setTimeout(() => {
+    reject(new ChainError('WEBHOOK_BODY_SLOW', { timeoutMs: bodyTimeoutMs }));
+    stream.destroy();
+  }, bodyTimeoutMs);
+  // Events, because an iterator of the stream costs more than all the rest for a body of one chunk.
+  stream.on('data', onData).on('end', resolve).on('error', onBroken).on('close', onBroken);
+  if (stream.destroyed) onBroken();
+  try {
+    await ended;
   } finally {
     clearTimeout(timer);
+    stream.off('data', onData);
   }
-  if (expired) throw new ChainError('WEBHOOK_BODY_SLOW', { timeoutMs: bodyTimeoutMs });
   if (announcedBytes !== undefined && bytes !== announcedBytes) throw new ChainError('WEBHOOK_BODY_BROKEN', {});
-  return Buffer.concat(chunks, bytes);
+  return Buffer.concat(chunks.splice(0), bytes);
 }

@@ -1,4 +1,4 @@
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { hash, timingSafeEqual } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import type { Refusal } from '../metrics.ts';
 import type { PathKeys } from '../options.ts';
@@ -68,6 +68,6 @@ function callerOf(socket: TLSSocket): Caller | undefined {
 
 /** Compares hashes, so that neither the time nor the length reveals anything. */
 function sameSecret(given: string, wanted: string): boolean {
-  const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
+  const digest = (text: string): Buffer => hash('sha256', text, 'buffer');
   return timingSafeEqual(digest(given), digest(wanted));
 }

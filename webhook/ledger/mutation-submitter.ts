@@ -116,7 +116,9 @@ export class MutationSubmitter {
     );
     if (outcome.kind !== 'rejected' && outcome.kind !== 'overloaded') onSent();
     // A policy may have begun between our evaluation and the block. Voters and observers then need the body after all.
-    const failure = await stored.then((result) => (result === 'not kept' ? store() : result));
+    // Receipts count only under the rules of that evaluation.
+    const first = await stored;
+    const failure = first === 'not kept' && outcome.kind !== 'receipted' ? await store() : first;
     if (failure instanceof Error) {
       warn('could not store the content of a change', { reason: failure.message });
       if (outcome.kind === 'committed' || outcome.kind === 'receipted')

@@ -1,15 +1,13 @@
 import { hash as digestOf } from 'node:crypto';
-import { canonicalText } from '../../src/codec/index.ts';
 import type { AdmissionOutcome } from '../../src/ports/admission-ledger.ts';
 import type { ChangeAttestation } from '../../src/types/change.ts';
-import type { Json } from '../../src/types/json.ts';
 
 /** As long as the natural key of a mutation is in the state: after that, the chain treats the uid as new. */
 const keptMs = 70_000;
 const keptMax = 20_000;
 
 interface Kept {
-  /** SHA-256 of the attestation, which may have 30 KB. */
+  /** SHA-256 of the attestation, which may have 30 KB. The same request always gives its fields the same order. */
   readonly digest: string;
   readonly outcome: Promise<AdmissionOutcome>;
   readonly atMs: number;
@@ -31,7 +29,7 @@ export class Replays {
   ): Promise<AdmissionOutcome> {
     this.#forget(nowMs);
     const { admissionUid } = attestation;
-    const digest = digestOf('sha256', canonicalText(attestation as unknown as Json));
+    const digest = digestOf('sha256', JSON.stringify(attestation), 'base64');
     const known = this.#kept.get(admissionUid);
     if (known !== undefined && known.digest !== digest)
       return Promise.resolve({ kind: 'unavailable', code: 'ADMISSION_UID_REUSED' });

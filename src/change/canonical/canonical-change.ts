@@ -1,4 +1,4 @@
-import { canonicalJson, concatBytes, toHex, utf8Encode } from '../../codec/index.ts';
+import { canonicalJson, toHex, utf8Encode } from '../../codec/index.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
 import type { Hash } from '../../types/brand.ts';
 import type { Operation } from '../../types/change.ts';
@@ -68,5 +68,5 @@ const COMMITMENT_DOMAIN = utf8Encode('kubectl-chain/commitment/v1\0');
 
 /** SHA-256(domain || salt || canonical change). The salt has a fixed length, so the boundary between the two is unambiguous. */
 export function commitmentOf(salt: Uint8Array, change: Uint8Array, sha256: Sha256): Hash {
-  return toHex(sha256(concatBytes(COMMITMENT_DOMAIN, salt, change))) as Hash;
+  return toHex(sha256(COMMITMENT_DOMAIN, salt, change)) as Hash;
 }

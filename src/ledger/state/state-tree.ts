@@ -76,7 +76,7 @@ export class StateTree implements StateReader {
    */
   prove(key: string): StateProof {
     const bucket = bucketOf(this.#sha256, key);
-    const bytes = new Uint8Array(this.bucketBytes(bucket));
+    const bytes = new Uint8Array(this.#source.readBucket(bucket) ?? NO_BYTES);
     if (!bytesEqual(bucketHash(this.#sha256, bytes), this.nodeAt(BUCKET_COUNT + bucket))) {
       throw new ChainError('LEDGER_STATE_MOVED', { bucket });
     }
@@ -95,9 +95,12 @@ export class StateTree implements StateReader {
     return this.#nodes.slice(BUCKET_COUNT * STATE_HASH_BYTES);
   }
 
-  /** Committed bytes; empty for an empty bucket. */
+  /** Committed bytes; empty for an empty bucket. Most are empty, which their hash shows without a search of the database. */
   bucketBytes(bucket: number): Uint8Array {
-    return this.#source.readBucket(bucket) ?? NO_BYTES;
+    const from = (BUCKET_COUNT + bucket) * STATE_HASH_BYTES;
+    for (let at = from; at < from + STATE_HASH_BYTES; at++)
+      if (this.#nodes[at] !== 0) return this.#source.readBucket(bucket) ?? NO_BYTES;
+    return NO_BYTES;
   }
 
   /** A view of the 32 bytes of one node, valid until the next `apply`. */

@@ -33,6 +33,11 @@ export class ReceiptCounter {
     return this.#counts.size + this.#allowed.size;
   }
 
+  /** It needs no signature, because nobody else sees it. */
+  onOwnReceipt(epoch: number, txs: readonly Hash[]): void {
+    this.onReceipt(this.#deps.self, { epoch, txs, signature: new Uint8Array() });
+  }
+
   /** False if its signature proves that the sender is faulty. */
   onReceipt(from: ValidatorId, { epoch, txs, signature }: Receipt): boolean {
     const { chain, self, app, submitter, verify } = this.#deps;

@@ -18,7 +18,7 @@ interface Deps {
   readonly list: UncommittedReceipts;
   /** Whether this node may sign, is not behind, and knows all its receipts of this epoch. */
   readonly mayIssue: (epoch: number) => boolean;
-  /** Signs one receipt for these transactions, and sends it to the nodes that submitted them. */
+  /** Gives one receipt for these transactions to the nodes that submitted them. */
   readonly send: (epoch: number, txs: readonly Hash[], to: ReadonlySet<ValidatorId>) => void;
   readonly fatal: (error: unknown) => void;
 }

@@ -291,10 +291,12 @@ export class Receipts {
     const signer = key && this.#deps.signer(key);
     // After a move to another engine, the key of the present epoch is not that of an earlier one.
     if (signer === undefined || app.epoch()?.from !== epoch) return;
+    if (to.has(self)) this.#counter.onOwnReceipt(epoch, txs);
+    const others = [...to].filter((node) => node !== self);
+    if (others.length === 0) return;
     const receipt = { epoch, txs, signature: signer.sign(receiptBytes(chain, epoch, txs)) };
     const frame = new ByteWriter().u8(kindReceipt).bytes(encodeReceipt(receipt)).finish();
-    for (const node of to) if (node !== self) network.send(node, 'control', frame);
-    if (to.has(self)) this.#counter.onReceipt(self, receipt);
+    for (const node of others) network.send(node, 'control', frame);
   }
 
   #expedite(waiting: readonly Hash[]): void {

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import * as fc from 'fast-check';
 import { openDatabaseForReading, Table } from '../../../src/db/index.ts';
 import { hashKey, numberKey, stateBucketKey } from '../../../src/db/lmdb/key.ts';
@@ -299,6 +299,17 @@ describe('node-local values', () => {
     await depot.delete('watch/pods');
     expect([local, depot].map((one) => one.names('watch/').length)).toEqual([1, 0]);
   });
+});
+
+test('the newest leaves are read without the database, and older ones from it', async () => {
+  const store = await opened(temporaryFolder());
+  const blocks = Array.from({ length: 300 }, (_, i) => blockOf(i + 1));
+  await Promise.all(blocks.map((block) => store.commitBlock(block)));
+  const reads = vi.spyOn(store.table, 'get');
+  for (const [index, bytes] of blocks.flatMap(({ writes }) => writes.leaves))
+    expect(Buffer.from(store.readLeaf(index) ?? [])).toEqual(bytes);
+  expect(reads).toHaveBeenCalledTimes(600 - 512);
+  expect(store.readLeaf(600)).toBeUndefined();
 });
 
 test('a closed store refuses reads and writes with a code', async () => {

@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { toHex, utf8Decode, utf8Encode } from '../../../src/codec/index.ts';
 import {
   BUCKET_COUNT,
@@ -31,6 +31,18 @@ class Store {
     }
   }
 }
+
+test('a key of an empty bucket is not looked for in the database', () => {
+  const store = new Store();
+  const tree = StateTree.load(store, sha256);
+  const overlay = tree.overlay();
+  overlay.put('there', utf8Encode('1'));
+  store.write(overlay);
+  tree.apply(overlay);
+  const reads = vi.spyOn(store, 'readBucket');
+  expect([tree.get('absent'), tree.get('there')]).toEqual([undefined, utf8Encode('1')]);
+  expect(reads.mock.calls).toEqual([[bucketOf(sha256, 'there')]]);
+});
 
 /** The root by its definition: every bucket sorted, encoded and hashed, then 16 levels, without shared hashes. */
 function dumbRoot(entries: ReadonlyMap<string, string>): Hash {

@@ -394,6 +394,39 @@ describe('P2: a validator', () => {
     return { receipts, list, spool, mempool, said, asked, pushed, commit };
   };
 
+  test.each([
+    ['its own webhook needs no signature', 'alpha', ['allowed']],
+    ['another node is signed and sent', 'beta', ['signed', 'sent to beta']],
+  ])('gives receipts: one for %s', async (_what, node, expected) => {
+    const spool = await openReceiptSpool(folder(), nodeDisk);
+    onTestFinished(() => spool.close());
+    const done: string[] = [];
+    const mempool = new Mempool(() => 0);
+    const terms = { epoch: 3, node, hook: 'a', hooks: 1, pair: 'pair', height: 5, untilHeight: 1_005 };
+    const epoch = { ...EPOCH, validators: ['alpha'] };
+    const sign = (): Uint8Array => (done.push('signed'), new Uint8Array(64));
+    const receipts = new Receipts({
+      chain: hashOf('chain'),
+      self: 'alpha',
+      signer: () => ({ sign }),
+      app: { epoch: () => epoch, info: () => ({ height: 5 }), receiptable: () => terms, receiptKey: () => 'key' },
+      mempool,
+      network: { send: (to: string) => done.push(`sent to ${to}`), broadcast: () => undefined },
+      submitter: { awaitsReceipts: () => node === 'alpha' && done.length === 0, receipted: () => done.push('allowed') },
+      list: new UncommittedReceipts(spool, hashIn),
+      completeness: { isCompleteIn: () => true },
+      isParticipating: () => true,
+      onBlockNeeded: () => undefined,
+      fatal: (error: Error) => done.push(error.message),
+    } as unknown as ConstructorParameters<typeof Receipts>[0]);
+    onTestFinished(() => receipts.stop());
+    const { hash, bytes } = txOf('change');
+    const place = { org: node, user: '', lane: 'normal', notAfterMs: 1e9, pair: null } as const;
+    mempool.add({ ok: true, hash, bytes: bytes.length, ...place } as never, bytes);
+    receipts.onTransaction(hash);
+    await vi.waitFor(() => expect(done).toEqual(expected), 30_000);
+  });
+
   test('closes an epoch when all its receipts are committed', async () => {
     const { receipts, list, said, commit } = await running({ epoch: { ...EPOCH, closing: { height: 4, atMs: 0 } } });
     await list.add([change('one')]);
