@@ -13,7 +13,7 @@ export async function main(terminal: Terminal, args: readonly string[]): Promise
   const isCompletion = args[0] === '__complete';
   const given: Terminal = isCompletion
     ? { ...terminal, completionWords: args.slice(1) }
-    : { ...terminal, warnings: [], known: { orgs: [] } };
+    : { ...terminal, ...countingWaits(terminal), warnings: [], known: { orgs: [] } };
   const run: Parameters<typeof buildProgram>[1] = async (handler) => {
     code = (await handler()) ?? exitCode.ok;
   };
@@ -37,4 +37,15 @@ export async function main(terminal: Terminal, args: readonly string[]): Promise
       terminal.stderr((await import('./shell/near-miss.ts')).nearMissHint(args));
     return code;
   }
+}
+
+function countingWaits(terminal: Terminal): Pick<Terminal, 'waits' | 'sleep' | 'ask' | 'page'> {
+  let waits = 0;
+  const counted = <T>(wait: Promise<T>): Promise<T> => wait.finally(() => (waits += 1));
+  return {
+    waits: () => waits,
+    sleep: (ms) => counted(terminal.sleep(ms)),
+    ask: (...question) => counted(terminal.ask(...question)),
+    page: (...text) => counted(terminal.page(...text)),
+  };
 }

@@ -69,6 +69,8 @@ export class EndpointPool {
   }
 
   close(): void {
+    // Reads that nobody waits for any more must not try other replicas.
+    this.failover.hasReplicas = false;
     this.#transport.close();
   }
 
@@ -77,22 +79,31 @@ export class EndpointPool {
     return this.firstValid(async (endpoint) => check(await this.get(endpoint, path), endpoint));
   }
 
-  /** The same for a request on which a node may wait: a slow or hanging one does not hold up the next. */
-  askHedged<T>(path: string, check: (answer: Answer, endpoint: string) => Promise<T>): Promise<T> {
+  /** The same for a request on which a node may wait: a slow or hanging one does not hold up the next. `onAsked` may send further requests beside it. */
+  askHedged<T>(
+    path: string,
+    check: (answer: Answer, endpoint: string) => Promise<T>,
+    onAsked?: (endpoint: string) => void,
+  ): Promise<T> {
     const answers = new Map<string, Promise<Answer>>();
     const read = async (endpoint: string): Promise<T> =>
       check(await (answers.get(endpoint) as Promise<Answer>), endpoint);
-    return this.failover.run(() => this.#firstValid(read, this.#hedge(path, answers)));
+    return this.failover.run(() => this.#firstValid(read, this.#hedge(path, answers, onAsked)));
   }
 
   /** Puts its requests into `answers`, and yields each endpoint when its request has ended. */
-  async *#hedge(path: string, answers: Map<string, Promise<Answer>>): AsyncGenerator<string> {
+  async *#hedge(
+    path: string,
+    answers: Map<string, Promise<Answer>>,
+    onAsked?: (endpoint: string) => void,
+  ): AsyncGenerator<string> {
     const unasked = [...this.#endpoints];
     const pending = new Map<string, Promise<string>>();
     let isAnyReachable = false;
     const send = async (endpoint: string): Promise<string> => {
       const answer = this.get(endpoint, path);
       answers.set(endpoint, answer);
+      onAsked?.(endpoint);
       if (!isChainError(await answer.catch((error: unknown) => error), 'CLIENT_UNREACHABLE')) isAnyReachable = true;
       return endpoint;
     };

@@ -14,7 +14,7 @@ import {
 } from '../ledger/index.ts';
 import { LOSSES_KEY } from '../modules/gaps/state-keys.ts';
 import type { Hash } from '../types/brand.ts';
-import type { Json } from '../types/json.ts';
+import type { Json, JsonObject } from '../types/json.ts';
 import { listOf, objectOf } from './answer.ts';
 import { decidedByMs, describeLoss, lossOf } from './data-loss.ts';
 import type { EndpointPool } from './endpoint-pool.ts';
@@ -48,6 +48,11 @@ export class Heads {
   #following: Promise<void> = Promise.resolve();
   /** Most answers to one command contain the same head, and its signatures take longer than the answer. */
   #verified: { readonly text: string; readonly head: CertifiedHead } | undefined;
+  /** By endpoint; see `askAhead`. */
+  readonly #proofsAhead = new Map<
+    string,
+    { readonly from: number; readonly answer: Promise<JsonObject | undefined> }
+  >();
 
   constructor(options: HeadsOptions, pool: EndpointPool) {
     this.#options = options;
@@ -148,7 +153,9 @@ export class Heads {
     const { logSize, logRoot } = head.state;
     const nowMs = this.#options.nowMs();
     const early = timeMs > nowMs + AHEAD_MAX_MS && { seenMs: nowMs };
-    if (height !== seen?.height) this.#options.lastSeen.put({ height, blockId, logSize, logRoot, timeMs, ...early });
+    // Answers that arrive together have the same head, and each write waits for the disk.
+    if (height > (this.#options.lastSeen.get()?.height ?? 0))
+      this.#options.lastSeen.put({ height, blockId, logSize, logRoot, timeMs, ...early });
     return head;
   }
 
@@ -172,6 +179,15 @@ export class Heads {
     return head;
   }
 
+  /** Requests the proof that this node's newest head extends the last one seen, so that it arrives together with that head. */
+  askAhead(endpoint: string): void {
+    const from = this.#options.lastSeen.get()?.logSize;
+    if (from === undefined) return;
+    const path = `/v1/consistency?from=${from}`;
+    const answer = this.#pool.get(endpoint, path).then((found) => objectOf(found, path));
+    this.#proofsAhead.set(endpoint, { from, answer: answer.catch(() => undefined) });
+  }
+
   /** Throws LEDGER_CONSISTENCY unless the log of the head begins with the older tree. */
   async requireContinued(
     endpoint: string,
@@ -183,7 +199,9 @@ export class Heads {
     if (older.size > logSize) throw new ChainError('CLIENT_BEHIND', { height, seen: height + 1 });
     if (older.size === logSize && older.root === logRoot) return;
     const path = `/v1/consistency?from=${older.size}&to=${logSize}`;
-    const { proof } = objectOf(await this.#pool.get(endpoint, path), path);
+    const ahead = this.#proofsAhead.get(endpoint);
+    const early = ahead?.from === older.size ? await ahead.answer : undefined;
+    const { proof } = early?.['to'] === logSize ? early : objectOf(await this.#pool.get(endpoint, path), path);
     verifyConsistency(
       sha256,
       older.size,

@@ -1,6 +1,7 @@
 import { fromBase64, parseJson, utf8Decode } from '../codec/index.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { ChainError, isChainError } from '../errors/chain-error.ts';
+import { orUndefined } from '../errors/or-undefined.ts';
 import { isLive } from '../governance/transitions.ts';
 import { decodeArchived, verifyArchived, type Archived } from '../ledger/archive.ts';
 import { decodeDetails, hashOfDetails } from '../modules/proposals/details.ts';
@@ -26,14 +27,16 @@ import type { BundleFiles } from './bundle.ts';
 import { gatherBundle, gatherCheckpoint, type Checkpointed, type Exported } from './evidence.ts';
 import { Heads, type HeadsOptions } from './heads.ts';
 import { LogReader } from './log-reader.ts';
+import { StateAhead } from './state/state-ahead.ts';
+import { keysPerRequest, StateCache } from './state/state-cache.ts';
 import { statePath, stateValues, type StateValues } from './state-values.ts';
-import type { Transport } from './transport.ts';
+import type { Answer, Transport } from './transport.ts';
 import type { ProvenValidatorSet } from './validator-history.ts';
 
 const { sha256, verifyEd25519 } = nativeBackend;
 const headCrypto = { sha256, verifyEd25519 };
-/** State keys in one request: its first line must stay below the 16 KiB that servers read. */
-const keysPerRequest = 100;
+/** A node serves only a few large answers at a time. */
+const batchesAtOnce = 3;
 
 export interface Freshness {
   /** The oldest of the timestamps of a quorum; null without a quorum of cosignatures. */
@@ -78,6 +81,8 @@ export interface ReaderOptions extends HeadsOptions {
  */
 export class ChainReader extends LogReader {
   readonly #options: ReaderOptions;
+  #once: { readonly firstKeys: readonly string[]; readonly waits: () => number } | undefined;
+  #cached: { readonly cache: StateCache; readonly waits: number } | undefined;
 
   constructor(options: ReaderOptions) {
     const pool = new EndpointPool(options.endpoints, options.transport);
@@ -125,8 +130,35 @@ export class ChainReader extends LogReader {
     return this.heads.genesis();
   }
 
+  /**
+   * From here on, a key of the state is read only once. It is read again after `freshness`, after `submit`, and when `waits` has grown: the caller
+   * counts there how often it has waited for anything. `firstKeys` are requested together with each read barrier.
+   */
+  readOnce(firstKeys: readonly string[], waits: () => number): void {
+    this.#once = { firstKeys: [...new Set(firstKeys)].slice(0, keysPerRequest), waits };
+  }
+
+  /** Requests the first keys of `readOnce`, unless it still has them. */
+  async readFirstKeys(): Promise<void> {
+    if (this.#once !== undefined) await this.state(this.#once.firstKeys);
+  }
+
+  get readsOnce(): boolean {
+    return this.#once !== undefined;
+  }
+
+  /** Undefined without `readOnce`. */
+  get #cache(): StateCache | undefined {
+    const waits = this.#once?.waits();
+    if (waits !== undefined && waits !== this.#cached?.waits)
+      this.#cached = { cache: new StateCache((keys) => this.#batch(keys)), waits };
+    return this.#cached?.cache;
+  }
+
   /** The newest certified head of a node that extends the last one seen; undefined if the chain has no block yet. */
   async head(): Promise<CertifiedHead | undefined> {
+    const known = this.#cache?.headAt(this.pool.newestHeight);
+    if (known !== undefined) return known;
     try {
       return await this.pool.ask('/v1/head', async (answer, endpoint) => this.heads.verified(jsonOf(answer), endpoint));
     } catch (error) {
@@ -135,19 +167,18 @@ export class ChainReader extends LogReader {
     }
   }
 
-  /** Values of state keys, undefined if proven absent. They are read in batches of a hundred, each at one height; `head` is that of the last batch. */
+  /** Values of state keys, undefined if proven absent. They are read in batches of a hundred, each at one height; `head` is the newest of them. */
   async state(keys: readonly string[]): Promise<StateValues> {
-    const values = new Map<string, Uint8Array | undefined>();
-    let head: CertifiedHead | undefined;
-    for (let at = 0; at === 0 || at < keys.length; at += keysPerRequest) {
-      const part = keys.slice(at, at + keysPerRequest);
-      const found = await this.pool.ask(statePath(part), (answer, endpoint) =>
-        stateValues(this.heads, part, answer, endpoint),
-      );
-      head = found.head;
-      for (const [key, value] of found.values) values.set(key, value);
-    }
-    return { head: head as CertifiedHead, values };
+    const parts = keys.length === 0 ? [[]] : chunksOf(keys, keysPerRequest);
+    const found: StateValues[] = [];
+    for (const some of chunksOf(parts, batchesAtOnce))
+      found.push(...(await Promise.all(some.map((part) => this.#cache?.read(part) ?? this.#batch(part)))));
+    const heads = found.map(({ head }) => head).toSorted((a, b) => b.header.height - a.header.height);
+    return { head: heads[0] as CertifiedHead, values: new Map(found.flatMap(({ values }) => [...values])) };
+  }
+
+  #batch(keys: readonly string[]): Promise<StateValues> {
+    return this.pool.ask(statePath(keys), (answer, endpoint) => stateValues(this.heads, keys, answer, endpoint));
   }
 
   /**
@@ -158,10 +189,14 @@ export class ChainReader extends LogReader {
   async freshness(): Promise<Freshness> {
     const { genesis, hash } = await this.genesis();
     const notFresh: (Freshness & { readonly timeMs: number })[] = [];
+    const ahead = new StateAhead(this.pool, this.heads, this.#once?.firstKeys ?? []);
+    this.#cached = undefined;
     try {
-      return await this.pool.askHedged('/v1/checkpoint?fresh=1', async (answer, endpoint) => {
+      const check = async (answer: Answer, endpoint: string): Promise<Freshness> => {
         const note = utf8Decode(answer.body);
-        const head = await this.heads.verified(jsonOf(await this.pool.get(endpoint, '/v1/head')), endpoint);
+        const state = await ahead.from(endpoint, checkpointOf(note).size);
+        const head =
+          state?.head ?? (await this.heads.verified(jsonOf(await this.pool.get(endpoint, '/v1/head')), endpoint));
         // Of the set to which the log belongs. The tree size in the note is checked with the note.
         const history = await this.heads.history();
         const { validators } = history.forSize(checkpointOf(note).size);
@@ -170,12 +205,16 @@ export class ChainReader extends LogReader {
         const timeMs = Math.min(...times.map(({ timeSeconds }) => timeSeconds)) * 1_000;
         // With a clock that is behind, an old tree would look new.
         const ageMs = this.#options.nowMs() - timeMs;
-        if (Math.abs(ageMs) <= this.#options.maxAgeMs) return { timeMs, isFresh: true, reason: '' };
+        if (Math.abs(ageMs) <= this.#options.maxAgeMs) {
+          this.#beginWith(state);
+          return { timeMs, isFresh: true, reason: '' };
+        }
         const problem = ageMs > 0 ? 'are too old' : "are from the future: check this machine's clock";
         notFresh.push({ timeMs, isFresh: false, reason: `the nodes' signatures on the log ${problem}` });
         // No lie, but no answer either.
         throw new ChainError('CLIENT_BEHIND', { height: head.header.height, seen: head.header.height });
-      });
+      };
+      return await this.pool.askHedged('/v1/checkpoint?fresh=1', check, (endpoint) => ahead.ask(endpoint));
     } catch (error) {
       if (!isChainError(error)) throw error;
       const [newest] = notFresh.toSorted((a, b) => b.timeMs - a.timeMs);
@@ -185,6 +224,12 @@ export class ChainReader extends LogReader {
         isRefusal(error, 'API_CREDENTIAL');
       return newest ?? { timeMs: null, isFresh: false, reason: error.message, hasNoState };
     }
+  }
+
+  /** Forgets all other values. */
+  #beginWith(state: StateValues | undefined): void {
+    this.#cached = undefined;
+    if (state !== undefined) this.#cache?.add(state);
   }
 
   /** Whether the log of this head begins with that tree. One valid proof shows it, so a lying node cannot deny it. */
@@ -226,16 +271,25 @@ export class ChainReader extends LogReader {
 
   /**
    * Submits an envelope, and verifies that the record is at the index that the node returns. Throws CLIENT_REFUSED, or CLIENT_OUTCOME_UNKNOWN if a
-   * node got the envelope and did not answer.
+   * node got the envelope and did not answer. After `readOnce`, it requests `nextKeys` together with the record.
    */
-  async submit(envelope: Uint8Array): Promise<{ index: number; height: number; result: TxResult }> {
+  async submit(
+    envelope: Uint8Array,
+    nextKeys: readonly string[] = [],
+  ): Promise<{ index: number; height: number; result: TxResult }> {
     const tx = transactionHash(envelope, sha256);
-    const answer = await this.pool.post('/v1/transactions', envelope, tx);
+    const answer = await this.pool.post('/v1/transactions', envelope, tx).finally(() => this.#beginWith(undefined));
     const { leaf: index } = objectOf(answer, '/v1/transactions');
     if (typeof index !== 'number') throw malformed('/v1/transactions', 'the record index is missing');
+    const ahead = new StateAhead(this.pool, this.heads, this.#once === undefined ? [] : nextKeys);
+    const [endpoint = ''] = this.pool.endpoints;
+    ahead.ask(endpoint);
     const [leaf] = await this.leaves([index]);
     const isRecorded = leaf?.decoded.kind === 'transaction' && transactionHash(leaf.decoded.tx, sha256) === tx;
     if (!isRecorded) throw new ChainError('CLIENT_RESULT_MISMATCH', { tx, leaf: index });
+    // The transaction counts already, so a failed read is no error.
+    const isAnswering = this.pool.endpoints[0] === endpoint;
+    this.#beginWith(isAnswering ? await ahead.from(endpoint, index + 1).catch(orUndefined) : undefined);
     const { height, result } = recordOf(leaf).leaf;
     return { index, height, result };
   }
@@ -333,3 +387,6 @@ export class ChainReader extends LogReader {
 function checkpointOf(note: string): { readonly size: number } {
   return parseCheckpointText(parseNote(note).text);
 }
+
+const chunksOf = <T>(items: readonly T[], size: number): readonly (readonly T[])[] =>
+  Array.from({ length: Math.ceil(items.length / size) }, (_, i) => items.slice(i * size, (i + 1) * size));

@@ -1,18 +1,20 @@
 import type { ClientRequest } from 'node:http';
 import https from 'node:https';
 import type { Duplex } from 'node:stream';
-import { getCACertificates, type TLSSocket } from 'node:tls';
+import { createSecureContext, getCACertificates, type TLSSocket } from 'node:tls';
 import { ChainError, isChainError } from '../errors/chain-error.ts';
 import type { Hash } from '../types/brand.ts';
 
 /** More than a page of 500 records of 65,535 bytes in base64. */
 const answerBytesMax = 64 * 1024 * 1024;
 
-/** Connections to one node. They stay open, because a TLS handshake takes longer than some answers. */
-const socketsMax = 2;
+/** Connections to one node. They stay open, because a TLS handshake takes longer than some answers. A read barrier sends three requests at once. */
+const socketsMax = 3;
 
 /** Less than the 75 s after which a node closes an idle connection, and than the 60 s of common load balancers. */
 const IDLE_MS_MAX = 30_000;
+/** After a longer silence, the node behind an open connection may have restarted with another certificate. */
+const JUST_ANSWERED_MS = 5_000;
 const CLOSED_BY_PEER = ['ECONNRESET', 'EPIPE', 'ECONNREFUSED'];
 
 /** Maximum number of retries after a refusal because of load. */
@@ -105,8 +107,14 @@ function endIfSilent(sent: ClientRequest, timeoutMs: number): void {
   sent.once('close', () => clearTimeout(timer));
 }
 
+/** A connection keeps the certificate of its handshake. */
+const certificates = new WeakMap<TLSSocket, Hash>();
+
 const certificateOf = (socket: TLSSocket): Hash =>
-  socket.getPeerCertificate().fingerprint256.replaceAll(':', '').toLowerCase() as Hash;
+  certificates.getOrInsertComputed(
+    socket,
+    () => socket.getPeerCertificate().fingerprint256.replaceAll(':', '').toLowerCase() as Hash,
+  );
 
 /** Sends the request once the node has shown its certificate, because the token is valid only for that certificate. */
 function sendWithToken(sent: ClientRequest, credential: Credential, body: Uint8Array | undefined): void {
@@ -147,7 +155,8 @@ export function httpsTransport(options: TransportOptions): Transport {
         timeout: IDLE_MS_MAX,
         maxSockets: socketsMax,
         maxCachedSessions: 0,
-        ...(caBundle === '' ? {} : { ca: caBundle }),
+        // Otherwise each connection would parse the authorities again.
+        ...(caBundle === '' ? {} : { secureContext: createSecureContext({ ca: caBundle }) }),
       },
       route,
     );
@@ -157,6 +166,8 @@ export function httpsTransport(options: TransportOptions): Transport {
     return [...(options.caBundle === '' ? getCACertificates() : [options.caBundle]), published].join('\n');
   };
   const agents = new Map<string, https.Agent>();
+  /** By endpoint, the connection of its latest answer. */
+  const answering = new Map<string, { readonly socket: TLSSocket; readonly atMs: number }>();
   let reconnections = 0;
   const agentOf = (endpoint: string): https.Agent => {
     const caBundle = options.caBundles?.get(endpoint) ?? bundleOf(endpoint);
@@ -190,6 +201,7 @@ export function httpsTransport(options: TransportOptions): Transport {
         url,
         { method, agent: agentOf(endpoint), headers, signal: options.signal?.() },
         (response) => {
+          answering.set(endpoint, { socket: response.socket as TLSSocket, atMs: performance.now() });
           onAnswer?.(response.socket as TLSSocket);
           const chunks: Buffer[] = [];
           let bytes = 0;
@@ -254,6 +266,9 @@ export function httpsTransport(options: TransportOptions): Transport {
     return withRetryAfter(...asked);
   };
   const certificate = async (endpoint: string): Promise<Hash> => {
+    const last = answering.get(endpoint);
+    if (last?.socket.readyState === 'open' && performance.now() - last.atMs < JUST_ANSWERED_MS)
+      return certificateOf(last.socket);
     let hash = '' as Hash;
     await onLiveConnection('GET', endpoint, '/livez', undefined, (socket) => {
       hash = certificateOf(socket);
@@ -278,6 +293,8 @@ export function httpsTransport(options: TransportOptions): Transport {
       return urls.map((url) => route?.leave?.(...addressOf(url)) ?? true).includes(true);
     },
     close: () => {
+      // Requests that nobody waits for any more must not connect again.
+      reconnections += 1;
       for (const agent of agents.values()) agent.destroy();
       route?.close();
     },

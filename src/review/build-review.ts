@@ -1,4 +1,5 @@
 /** The one way to a review, for the voter, the author and whoever only reads. A renderer needs nothing but its result. */
+import type { ChainReader } from '../client/reader.ts';
 import type { ChainError } from '../errors/chain-error.ts';
 import { isLive } from '../governance/transitions.ts';
 import { named, say } from '../text/sentence.ts';
@@ -13,6 +14,7 @@ import { contextOf } from './context/context.ts';
 import { OtherProposals } from './context/other-proposals.ts';
 import { outdatedChanges } from './context/outdated.ts';
 import { overtakenError } from './context/race.ts';
+import { readContextAhead, readObjectsAhead } from './context/read-ahead.ts';
 import type { Content } from './objects/content-review.ts';
 import type { Ungoverned } from './objects/ungoverned.ts';
 import { verifyContents, withContents, type ReadProposal } from './proposal/contents.ts';
@@ -20,11 +22,11 @@ import { draftHeading, headingOf } from './proposal/heading.ts';
 import { loadObjects, proposedContents } from './proposal/load-objects.ts';
 import { outcomeText } from './proposal/outcome.ts';
 import { describeProposal } from './proposal/proposal-json.ts';
-import { asksForVotes, type LoadedProposal } from './proposal/proposal.ts';
+import { asksForVotes, loadProposal, type LoadedProposal } from './proposal/proposal.ts';
 import type { Remark } from './remark.ts';
 import type { Review } from './review.ts';
 import type { Granting } from './rights/held.ts';
-import { loadRights, loadWithRights } from './rights/load.ts';
+import { loadRights, withRights } from './rights/load.ts';
 import { rightsOf } from './rights/rows.ts';
 import { reachableCluster, type Sources } from './sources.ts';
 
@@ -48,7 +50,7 @@ interface ConfigDraft {
 }
 
 /**
- * `subject` is a draft, the number of a proposal, or a proposal from `loadWithRights` or `withContents`. A proposal that fails its verification
+ * `subject` is a draft, the number of a proposal, or a proposal from `loadWithRights` or `readProposal`. A proposal that fails its verification
  * still gets a review, which has an `obstacle`.
  */
 export async function buildReview(
@@ -56,10 +58,27 @@ export async function buildReview(
   subject: number | LoadedProposal | ReadProposal | ChangeDraft | ConfigDraft,
   { isFull = false }: { readonly isFull?: boolean | undefined } = {},
 ): Promise<Review> {
-  const one = typeof subject === 'number' ? await loadWithRights(sources.reader, subject) : subject;
+  const one =
+    typeof subject === 'number' ? await readProposal(sources, await loadForReview(sources.reader, subject)) : subject;
   if ('config' in one) return configDraftReview(sources, one, isFull);
   if ('changes' in one) return changeDraftReview(sources, one, isFull);
   return proposalReview(sources, isRead(one) ? one : await withContents(sources, one), isFull);
+}
+
+/** `loadProposal`, while the reader fetches what the review will compare it with. */
+export async function loadForReview(reader: ChainReader, id: number): Promise<LoadedProposal> {
+  const [loaded] = await Promise.all([loadProposal(reader, id), readContextAhead(reader, id)]);
+  return loaded;
+}
+
+/** Adds its contents, and what its approval admits. */
+export async function readProposal(sources: Sources, loaded: LoadedProposal): Promise<ReadProposal> {
+  const [[granting], read] = await Promise.all([
+    withRights(sources.reader, [loaded]),
+    withContents(sources, loaded),
+    readObjectsAhead(sources.reader, loaded),
+  ]);
+  return { ...read, ...granting };
 }
 
 const isRead = (loaded: LoadedProposal): loaded is ReadProposal => 'contents' in loaded;

@@ -20,9 +20,10 @@ export interface Rules {
   changesUpTo(version: number): readonly ConfigChange[];
 }
 
+export const RULES_KEYS = [KEY.meta, KEY.params, EPOCH_KEY, ...marks.map(({ body }) => tombstoneKey(body))];
+
 export async function rulesOf(reader: Pick<ChainReader, 'state'>): Promise<Rules> {
-  const keys = [KEY.meta, KEY.params, EPOCH_KEY, ...marks.map(({ body }) => tombstoneKey(body))];
-  const { values } = await reader.state(keys);
+  const { values } = await reader.state(RULES_KEYS);
   const docs = { get: <T>(key: StateKey<T>) => documentOf(values, key) };
   const inForce = nextAppVersion(docs, nativeBackend.sha256);
   const missing = marks.filter(({ version, body }) => version > inForce && docs.get(tombstoneKey(body)) === undefined);

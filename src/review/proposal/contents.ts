@@ -40,16 +40,18 @@ export interface ReadProposal extends LoadedProposal {
 export async function withContents(sources: Sources, loaded: LoadedProposal): Promise<ReadProposal> {
   const changes = loaded.details === undefined ? [] : reviewedRequests(loaded.details, sha256);
   const requester = changes.length === 0 ? undefined : await sources.requester();
-  const contents = await mapConcurrently(changes, READ_AT_ONCE_MAX, (change) =>
-    readChange(sources, requester, loaded.proposal.id, change),
-  );
+  const [contents, appliedBy, ungoverned] = await Promise.all([
+    mapConcurrently(changes, READ_AT_ONCE_MAX, (change) => readChange(sources, requester, loaded.proposal.id, change)),
+    otherAppliers(sources, loaded.proposal, changes.slice(0, loaded.proposal.changeCount)),
+    readUngoverned(sources, requester, loaded.details),
+  ]);
   const bodies = contents.map(({ body }) => body);
   return {
     ...loaded,
     contents,
     bases: requester ? await checkedBases(sources, requester, loaded, bodies) : [],
-    appliedBy: await otherAppliers(sources, loaded.proposal, changes.slice(0, loaded.proposal.changeCount)),
-    ungoverned: await readUngoverned(sources, requester, loaded.details),
+    appliedBy,
+    ungoverned,
   };
 }
 

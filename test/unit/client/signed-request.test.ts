@@ -1,7 +1,7 @@
 import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:https';
 import { X509Certificate } from 'node:crypto';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { openRequest, requestLifeMs, signRequest } from '../../../src/client/signed-request.ts';
 import { httpsTransport } from '../../../src/client/transport.ts';
 import { makeServerCertificates } from '../../../src/pki/certificates.ts';
@@ -71,9 +71,17 @@ test('the request names the certificate that the node presented, and each endpoi
   onTestFinished(() => transport.close());
   for (const { endpoint, certificatePem } of nodes)
     expect(await transport.certificate(endpoint)).toBe(hashOfPem(certificatePem));
-  // Simultaneous requests share one question, and no answer is kept: the node may change its certificate.
+  // The node may change its certificate, so a new connection needs a new question. Simultaneous requests share it.
+  transport.reconnect?.([]);
   await Promise.all([1, 2, 3].map(() => transport.certificate(alpha.endpoint)));
   expect(asked).toBe(3);
+  // A connection that has just answered has shown its certificate.
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  await transport.get(alpha.endpoint, '/');
+  expect([await transport.certificate(alpha.endpoint), asked]).toEqual([hashOfPem(alpha.certificatePem), 4]);
+  vi.advanceTimersByTime(10_000);
+  expect([await transport.certificate(alpha.endpoint), asked]).toEqual([hashOfPem(alpha.certificatePem), 5]);
   // The authority of one node must not be valid for another one.
   const swapped = httpsTransport({ caBundle: '', caBundles: new Map([[alpha.endpoint, beta.caBundlePem]]), timeoutMs: 30_000 }); // prettier-ignore
   onTestFinished(() => swapped.close());

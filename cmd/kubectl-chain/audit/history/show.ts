@@ -5,6 +5,7 @@ import { emergencyUseOf, type EmergencyUse } from './emergency-use.ts';
 import { otherCompanyNote } from './other-company-note.ts';
 import { originOf, originText } from './origin.ts';
 import { identityIfAny, type Identity } from '../../core/chain/identity.ts';
+import { reviewKeys } from '../../core/chain/read-plan.ts';
 import { clusterNameOf, withReadSession, type Session } from '../../core/chain/session.ts';
 import {
   describeFinding,
@@ -20,7 +21,6 @@ import { isDocument, isReview, printReview, type ReviewOptions } from '../../cor
 import { authorLine } from '../../../../src/review/proposal/heading.ts';
 import { proposalView } from '../../core/proposals/proposal-view.ts';
 import { proposalNumber } from '../../../../src/review/proposal/proposal.ts';
-import { loadWithRights } from '../../../../src/review/rights/load.ts';
 import { sourceText } from '../../../../src/review/proposal/source.ts';
 import { diffOrReason, fetchBody } from '../../../../src/review/records/bodies.ts';
 import { linesAt, parseReference, recordByIndex, type RecordReference } from '../../core/records/record-reference.ts';
@@ -39,8 +39,7 @@ import { usageError } from '../../../../src/errors/usage-error.ts';
 import { sourcesOf } from '../../core/proposals/sources.ts';
 import { findingView } from '../findings/finding-view.ts';
 import { answer, tell, warn } from '../../core/terminal/tell.ts';
-import { buildReview } from '../../../../src/review/build-review.ts';
-import { withContents } from '../../../../src/review/proposal/contents.ts';
+import { buildReview, loadForReview, readProposal } from '../../../../src/review/build-review.ts';
 import { shownJson } from '../../../../src/review/proposal/shown-json.ts';
 import { fieldLine } from '../../../../src/review/terminal/heading.ts';
 import { say } from '../../../../src/text/sentence.ts';
@@ -59,10 +58,10 @@ export async function show(terminal: Terminal, word: string, options: ShowOption
   const reference = parseReference(word.replace(/^records?\//, ''));
   if (/^findings?\//.test(word))
     return withReadSession(terminal, options, (session) => showFinding(session, findingNumber(word), options));
-  if (isProposal)
-    return withReadSession(terminal, options, (session) =>
-      showProposal(session, Number(proposalNumber(word)), options),
-    );
+  if (isProposal) {
+    const id = Number(proposalNumber(word));
+    return withReadSession(terminal, options, (session) => showProposal(session, id, options), reviewKeys([id]));
+  }
   if (reference === null) throw usageError(`"${word}": must be the INDEX of a record, proposal/ID or finding/ID`);
   return withReadSession(terminal, options, (session) => showRecord(session, reference, options));
 }
@@ -130,7 +129,7 @@ async function ownersInBody(
 
 async function showProposal(session: Session, id: number, options: ShowOptions): Promise<void> {
   const { terminal } = session;
-  const loaded = await loadWithRights(session.reader, id);
+  const loaded = await loadForReview(session.reader, id);
   const sources = sourcesOf(session, () =>
     identityIfAny(session, options).catch((error: unknown) => {
       // Anybody may read the configuration. A key only adds the contents of records.
@@ -139,7 +138,7 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
       return undefined;
     }),
   );
-  const read = await withContents(sources, loaded);
+  const read = await readProposal(sources, loaded);
   const review = await buildReview(sources, read, { isFull: options.full });
   if (isReview(options)) return printReview(terminal, options, review);
   return printOne(terminal, options, proposalView, shownJson(read, review));

@@ -1,3 +1,6 @@
+import { orUndefined } from '../../../../src/errors/or-undefined.ts';
+import { readContextAhead } from '../../../../src/review/context/read-ahead.ts';
+import { reviewKeys } from '../../core/chain/read-plan.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { identityOf } from '../../core/chain/identity.ts';
@@ -50,7 +53,7 @@ export async function proposeChange(terminal: Terminal, given: ProposeChangeOpti
     };
     return { ...read, predict };
   };
-  await withSession(terminal, options, async (session) => {
+  const propose = async (session: Session): Promise<void> => {
     const sessions =
       clusters.length < 2 ? [withClusterContext(session)] : clusters.map((name) => sessionInCluster(session, name));
     if (records === undefined || incidents.length > 0) return proposeSource(sessions, source, options);
@@ -61,7 +64,9 @@ export async function proposeChange(terminal: Terminal, given: ProposeChangeOpti
       ),
     );
     return proposeSource(sessions, source, reasoned);
-  });
+  };
+  // With --apply, kubectl changes the chain's state without the reader's knowledge.
+  await withSession(terminal, options, propose, options.apply === true ? undefined : reviewKeys());
 }
 
 /** Nodes apply a task, and other tools read no `kuberc`. Which tool applied the objects last is known only later, so its flags are kept apart. */
@@ -101,7 +106,12 @@ async function readSource(
   const namespace = options.namespace ?? session.context.namespace;
   // Helm always applies a whole release, and deletes what is missing.
   const selector = helmReleaseOf(options.appliedBy, namespace) === undefined ? options.selector : undefined;
-  const source = await kube.read(options, stdin, selector);
+  // An error in the files comes first, and before any login. `predictionOf` asks for the user again if this fails.
+  const [source] = await Promise.all([
+    kube.read(options, stdin, selector),
+    session.context.hasCredentialPlugin ? undefined : kube.whoAmI().catch(orUndefined),
+    readContextAhead(session.reader),
+  ]);
   const again = options.renderedAgain === undefined ? source : await objectsOfFile(kube, options.renderedAgain);
   const previous = options.previous === undefined ? undefined : await objectsOfFile(kube, options.previous);
   const chart = async (release: HelmRelease): Promise<Chart> => {

@@ -1,3 +1,5 @@
+import { KEY, orgKey } from '../../../../src/execution/state-keys.ts';
+import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
 import { mayBeDebugCopy, repeatsDifferently } from '../../../../src/change/index.ts';
 import { currentVotes, isStoppedBy } from '../../../../src/governance/progress/later-votes.ts';
 import { stopText } from '../../../../src/governance/progress/stop.ts';
@@ -25,6 +27,13 @@ interface BallotEffect {
   readonly fields?: { readonly state: Proposal['state']; readonly progress: string; readonly deciding: boolean };
   readonly lines: readonly string[];
 }
+
+/** What `ballotEffect` reads first. */
+export const keysOfTally = ({ id, electors }: Proposal): readonly string[] => [
+  proposalKey(id),
+  KEY.meta,
+  ...electors.map(orgKey),
+];
 
 /** Where the vote stands after the ballot of this record, and what happens next. The ballot counts already, so a failed read is no error. */
 export async function ballotEffect(session: Session, before: Proposal, record: number): Promise<BallotEffect> {

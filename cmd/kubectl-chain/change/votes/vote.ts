@@ -17,6 +17,7 @@ import {
   type Identity,
 } from '../../core/chain/identity.ts';
 import { isUpgrade, refuseOldRules } from '../../core/chain/old-rules.ts';
+import { reviewKeys } from '../../core/chain/read-plan.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
 import { followProposal } from '../../core/installed-gate/follow-votes.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
@@ -24,18 +25,17 @@ import { printOutcome } from '../../core/output/outcome.ts';
 import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
 import { ballotOf, isTooLate } from '../../core/proposals/ballot.ts';
 import { proposalNumber } from '../../../../src/review/proposal/proposal.ts';
-import { loadWithRights } from '../../../../src/review/rights/load.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { paintDiff, type Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../../../src/errors/usage-error.ts';
-import { ballotEffect } from './ballot-effect.ts';
+import { ballotEffect, keysOfTally } from './ballot-effect.ts';
 import { checkCodes, type CodeOptions } from './invitation-code.ts';
 import { stopNote } from './stopping.ts';
 import { approvesAsAuthor, awaitsReason, checkApprovable, giveReason, lackingBeforePassphrase } from './give-reason.ts';
 import { mayVote, type Person } from '../../../../src/governance/author.ts';
 import { sourcesOf } from '../../core/proposals/sources.ts';
 import { plainly, warn, tell } from '../../core/terminal/tell.ts';
-import { buildReview } from '../../../../src/review/build-review.ts';
+import { buildReview, loadForReview, readProposal } from '../../../../src/review/build-review.ts';
 import { overtakenError, winnerOver } from '../../../../src/review/context/race.ts';
 import { termsToSign, type Review } from '../../../../src/review/review.ts';
 import { noteLines, reviewLines } from '../../../../src/review/terminal/review.ts';
@@ -69,7 +69,8 @@ export async function vote(terminal: Terminal, words: readonly string[], options
   const choice = choiceOf(options);
   if ((options.reason?.length ?? 0) > REASON_MAX) throw usageError(`--reason: at most ${REASON_MAX} characters`);
   const ids = new Set(words.map((word) => Number(proposalNumber(word))));
-  await withSession(terminal, options, async (session) => {
+  const plan = reviewKeys(ids);
+  const reviewAndVote = async (session: Session): Promise<void> => {
     const presumed = await signerBeforePassphrase(session, options);
     const [first = 0] = ids;
     if (presumed !== undefined && options.dryRun !== true) await checkVoter(session, presumed, first, options);
@@ -101,7 +102,8 @@ export async function vote(terminal: Terminal, words: readonly string[], options
     const skipped = [...ids].slice(reviewed.length + 1).map((id) => `proposal/${id}`);
     if (skipped.length > 0) terminal.stderr(`note: not reviewed: ${skipped.join(', ')}\n`);
     throw failure;
-  });
+  };
+  await withSession(terminal, options, reviewAndVote, plan);
 }
 
 /** A dry run only warns, because people use it to read a review. */
@@ -141,7 +143,7 @@ export async function review(
   isFull: boolean,
 ): Promise<Reviewed> {
   const { reader, terminal } = session;
-  const loaded = await loadWithRights(reader, id);
+  const loaded = await loadForReview(reader, id);
   const { proposal } = loaded;
   if (!isUpgrade(proposal.config)) await refuseOldRules(reader);
   if (
@@ -152,7 +154,8 @@ export async function review(
     throw await overtakenError(reader, proposal);
   if (loaded.lastInState !== null) throw await tooLateError(session, proposal);
   if (proposal.stop !== undefined) throw closedError(id, 'stopped');
-  const built = await buildReview(sourcesOf(session, identity), loaded, { isFull });
+  const sources = sourcesOf(session, identity);
+  const built = await buildReview(sources, await readProposal(sources, loaded), { isFull });
   const termsHash = termsToSign(built, choice);
   const mayStop = proposal.kind === 'change' && choice !== 'approve' && isStoppable(proposal);
   const notes = mayStop ? stopNote(proposal, 'reject') : noteLines(built, terminal.rows);
@@ -230,7 +233,7 @@ export async function castBallots(
     // error here.
     const before = reviewed.slice(0, i);
     const isDecided = (error: unknown): boolean => isTooLate(error) && isInReleaseOf(before, id);
-    const recorded = await signAndSubmit(session, identity, ballot).catch((error: unknown) => {
+    const recorded = await signAndSubmit(session, identity, ballot, keysOfTally(proposal)).catch((error: unknown) => {
       if (isDecided(error)) return undefined;
       throw error;
     });

@@ -9,14 +9,11 @@ export async function namespaceOfPods({ reader }: Session): Promise<string | und
 }
 
 /** What the nodes of today's committee report about themselves, without proof. It also answers if none of them can be reached. */
-export async function nodeStatuses(
-  session: Session,
-  { passesBarrier = false } = {},
-): Promise<readonly CompanyAnswer[]> {
+export async function nodeStatuses(session: Session, barrier?: Promise<unknown>): Promise<readonly CompanyAnswer[]> {
   const { reader } = session;
   const first = await companyStatuses(reader);
   if (first.every(({ status }) => status === null)) return first;
-  if (passesBarrier) await session.freshness();
+  await barrier;
   await session.validators().catch(orUndefined);
   const { endpoints } = reader;
   const more = await companyStatuses(

@@ -59,7 +59,10 @@ export async function knownOrganisations(session: Session): Promise<readonly Org
 
 /** Throws CLI_KEY_FOREIGN if no member has this key, and the errors of finding the key. */
 export async function identityOf(session: Session, options: KeyOptions): Promise<Identity> {
-  return memberWithKey(session, await signingKey(session.terminal, session.home, session.config.defaultKey, options));
+  const key = await signingKey(session.terminal, session.home, session.config.defaultKey, options);
+  // The question for a passphrase has emptied the reader's cache.
+  await session.reader.readFirstKeys();
+  return memberWithKey(session, key);
 }
 
 /** The member with this key, or with the other one. Throws CLI_KEY_FOREIGN. */
@@ -101,11 +104,12 @@ export async function identityIfAny(session: Session, options: KeyOptions): Prom
 type MemberPayload = Extract<Payload, { readonly org: OrgId }>;
 type Content<P> = P extends MemberPayload ? Omit<P, keyof PayloadBase | 'org' | 'member'> : never;
 
-/** Signs and submits a transaction, and verifies its record. Throws CLI_RECORDED_REFUSAL if the chain recorded but refused it. */
+/** Signs and submits a transaction, and verifies its record. Throws CLI_RECORDED_REFUSAL if the chain recorded but refused it. `nextKeys` are those that the caller reads next. */
 export async function signAndSubmit(
   session: Session,
   identity: Identity,
   content: Content<MemberPayload>,
+  nextKeys: readonly string[] = [],
 ): Promise<{ readonly index: number; readonly result: TxResult }> {
   const { reader, chain } = session;
   const payload = {
@@ -119,7 +123,7 @@ export async function signAndSubmit(
   const envelope = await signedWith(identity.key, `sign the ${content.kind} transaction`, (signer) =>
     signTransaction({ ...payload, alg: signer.algorithm } as MemberPayload, signer, nativeBackend.sha256),
   );
-  const { index, result } = await reader.submit(envelope);
+  const { index, result } = await reader.submit(envelope, nextKeys);
   const { decision, code } = result;
   if (decision !== 'DONE') {
     const known = registry[code as keyof typeof registry] as { remedy: string } | undefined;

@@ -10,6 +10,7 @@ import type { ClusterRecord, Validator } from '../../../../src/types/chain.ts';
 import { lastVerifiedIn, storeLastVerified } from './last-verified.ts';
 import { BEFORE_UPGRADE, refuseOldRules } from './old-rules.ts';
 import { PublishedNodes } from './published-nodes.ts';
+import { planOf, type PlannedCommand, type ReadPlan } from './read-plan.ts';
 import { flagsOf } from '../cluster/kube-api.ts';
 import { kubeContext, type KubeContext } from '../cluster/kubeconfig.ts';
 import type { GlobalOptions, KubectlOptions } from '../output/options.ts';
@@ -121,6 +122,11 @@ export async function openSession(
   return session;
 }
 
+/** Call it before the read barrier. See `ChainReader.readOnce`. */
+export async function readOnce({ reader, terminal }: Session, plan: ReadPlan): Promise<void> {
+  if (terminal.waits !== undefined) reader.readOnce(plan((await reader.genesis()).genesis), terminal.waits);
+}
+
 async function validatorsNow(session: Session): Promise<readonly Validator[]> {
   const { reader } = session;
   await reader.head();
@@ -141,10 +147,12 @@ export async function followCommittee({ reader, published, options, chain }: Ses
  */
 export function withSession<T>(
   terminal: Terminal,
-  options: GlobalOptions & { readonly commandName?: string },
+  options: GlobalOptions & PlannedCommand,
   body: (session: Session) => Promise<T>,
+  plan = planOf(options),
 ): Promise<T> {
   return withUnconfirmedSession(terminal, options, async (session) => {
+    if (plan !== undefined) await readOnce(session, plan);
     const { isFresh, reason, hasNoState = false } = await session.freshness();
     if (!BEFORE_UPGRADE.has(options.commandName ?? ''))
       await refuseOldRules(session.reader).catch((error: unknown) => {
@@ -154,8 +162,10 @@ export function withSession<T>(
     if (isFresh) {
       // `status` creates the file. Other commands keep it current, or it would miss a vote that this user has seen.
       const file = lastVerifiedFile(session.home, session.chain.genesisHash);
-      if (lastVerifiedIn(file) !== undefined) await storeLastVerified(session.reader, file, terminal.nowMs());
-      return body(session);
+      const stored = lastVerifiedIn(file) && storeLastVerified(session.reader, file, terminal.nowMs());
+      // With a plan, its reads go into the requests of the command.
+      if (plan === undefined) await stored;
+      return body(session).finally(() => stored);
     }
     const note = `note: cannot confirm that this is the newest state: ${inline(reason)}\n`;
     if (!hasNoState) terminal.stderr(note);
@@ -195,8 +205,9 @@ export function withReadSession<T>(
   terminal: Terminal,
   options: GlobalOptions,
   body: (session: Session, isFresh: boolean) => Promise<T>,
+  plan?: ReadPlan,
 ): Promise<T | undefined> {
-  return withSession(terminal, options, async (session) => {
+  const read = async (session: Session): Promise<T | undefined> => {
     const { reader } = session;
     const { isFresh } = await session.freshness();
     // If the state is the newest, the chain has a block.
@@ -206,7 +217,8 @@ export function withReadSession<T>(
     }
     await followCommittee(session);
     return body(session, isFresh);
-  });
+  };
+  return withSession(terminal, options, read, plan);
 }
 
 /**

@@ -1,4 +1,5 @@
 import { textAt } from '../../../../src/change/json.ts';
+import { resourceOfKind } from '../../../../src/client/builtin-resources.ts';
 import { canonicalText, parseJson, utf8Decode, utf8Encode } from '../../../../src/codec/index.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
@@ -24,6 +25,9 @@ const passedOn: readonly (keyof KubectlOptions)[] = [
   'kubeconfig', 'context', 'cluster', 'user', 'as', 'asGroup', 'asUid', 'asUserExtra', 'token', 'username', 'password', 'server', 'tlsServerName',
   'certificateAuthority', 'clientCertificate', 'clientKey', 'insecureSkipTlsVerify', 'disableCompression', 'cacheDir', 'requestTimeout',
 ]; // prettier-ignore
+
+/** Their built-in kinds are the same in every cluster, so no kubectl has to ask for them. */
+const ALWAYS_SERVED: ReadonlySet<string> = new Set(['v1', 'apps/v1', 'batch/v1']);
 
 /** Objects on one page of a list. Even with objects of 1 MiB, kubectl and this process have enough memory for a page. */
 const listedAtOnceMax = 100;
@@ -280,6 +284,10 @@ export class KubeApi implements ClusterReader {
 
   /** The resource of a kind; undefined if the API server does not serve it. */
   async resourceOf(apiVersion: string, kind: string): Promise<ServedResource | undefined> {
+    if (ALWAYS_SERVED.has(apiVersion) && /^[A-Z]/.test(kind)) {
+      const { isCustom, ...builtIn } = resourceOfKind(apiVersion.split('/').at(-2) ?? '', kind);
+      if (isCustom !== true) return { ...builtIn, version: 'v1', kind };
+    }
     const known = (await this.#preferred)?.filter((one) => one.kind === kind && apiVersionOf(one) === apiVersion);
     if (known?.length === 1) return known[0];
     return (await this.#resources(apiVersion)).find((resource) => resource.kind === kind);

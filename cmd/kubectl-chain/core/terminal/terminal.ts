@@ -49,6 +49,8 @@ export interface Terminal {
   readonly warnings?: Warning[];
   /** The organisations of the chain, once this run has looked up its signer. Questions and errors then leave out the name of the only one. */
   readonly known?: { orgs: readonly Staffed[] };
+  /** How often this run has slept, or waited for the user. The chain may have changed each time. */
+  readonly waits?: () => number;
   /** True if a user can answer questions: standard input and standard error are terminals. */
   readonly isInteractive: boolean;
   readonly isStdoutTerminal: boolean;

@@ -8,12 +8,12 @@ import { nodeStatuses } from '../../core/chain/committee-nodes.ts';
 import { conditionWarnings } from '../../../../src/review/chain/condition-warnings.ts';
 import { policiesInForce } from '../../../../src/review/chain/policies-in-force.ts';
 import { everyStatus } from '../../core/chain/replica-statuses.ts';
-import type { Session } from '../../core/chain/session.ts';
+import { readOnce, type Session } from '../../core/chain/session.ts';
 import { engineJson, engineWarnings, readEngine } from '../../../../src/review/configuration/others/engine-state.ts';
 import { clusterReports, notAppliedLines } from '../gate/observer-reports.ts';
 import { committeeHealth } from './committee-health.ts';
 import { reportedProblems, upgradeProblems } from './node-json.ts';
-import { provenPart } from './proven-status.ts';
+import { provenPart, statusKeys } from './proven-status.ts';
 import { readReplicaFacts } from './replica-facts.ts';
 import { replicaProblems, replicasJson } from './replica-health.ts';
 import type { StatusJson } from './status-json.ts';
@@ -32,7 +32,9 @@ const RANKS: Readonly<Record<Problem['severity'], number>> = { alarm: 0, fault: 
 /** What the nodes prove, and what they say. */
 export async function checkHealth(session: Session, nowMs: number): Promise<Health> {
   const { reader, chain } = session;
-  const answers = await nodeStatuses(session, { passesBarrier: true });
+  await readOnce(session, statusKeys);
+  const barrier = session.freshness();
+  const [answers] = await Promise.all([nodeStatuses(session, barrier), barrier]);
   // If no node answers, this throws the reader's error, which has its own exit code.
   const validators = await session.validators();
   const { genesis } = await reader.genesis();
@@ -48,7 +50,10 @@ export async function checkHealth(session: Session, nowMs: number): Promise<Heal
   const { nodes, unasked, missing, problems: ofCommittee } = committee;
   const statuses = everyStatus(answers);
   const reports = answers.flatMap(({ status: reported }) => clusterReports(reported));
-  const state = await provenPart(session, validators, { reports, missing }, nowMs);
+  const [state, policies] = await Promise.all([
+    provenPart(session, validators, { reports, missing }, nowMs),
+    reader.verifiedHead === undefined ? [] : policiesInForce(session),
+  ]);
   const { isSettling, provenStore, problems: ofState, ...proven } = state;
   const { store, ...ofStore } = storeHealth(provenStore, answers);
   const appVersion = proven.height === null ? genesis.appVersion : await appVersionInForce(reader);
@@ -57,7 +62,6 @@ export async function checkHealth(session: Session, nowMs: number): Promise<Heal
   const ofReplicas = facts && replicas && facts.statuses.size > 0 ? replicaProblems(replicas, facts) : undefined;
   const lacksQuorum = ofReplicas?.some(({ kind }) => kind === 'no-quorum') === true;
   const ofNodes = answers.flatMap(({ status }) => reportedProblems(status, textAt(status, 'org')));
-  const policies = proven.height === null ? [] : await policiesInForce(session);
   const problems = distinctProblems([
     ...(ofReplicas ?? ofCommittee).filter(({ severity }) => severity === 'fault'),
     ...controllerProblems(statuses, proven.clusters.length > 1),

@@ -13,15 +13,28 @@ import { spoolsKey } from '../../../../src/modules/admission/state-keys.ts';
 import {
   EQUIVOCATIONS_KEY,
   JOINERS_KEY,
+  liveKey,
   REPLICAS_KEY,
   STEP_INS_KEY,
+  TEAMS_KEY,
   type EquivocationSummary,
 } from '../../../../src/modules/committee/state-keys.ts';
-import { BRAKES_KEY } from '../../../../src/modules/emergency/state-keys.ts';
+import { ACCESSES_KEY } from '../../../../src/modules/access/state-keys.ts';
+import {
+  BRAKES_KEY,
+  breakGlassKey,
+  PLANNED_BRAKES_KEY,
+  TICKETS_KEY,
+} from '../../../../src/modules/emergency/state-keys.ts';
+import { engineReportKey, ENGINES_KEY } from '../../../../src/modules/engine/state-keys.ts';
+import { expectedHooksKey, openFindingsKey } from '../../../../src/modules/findings/state-keys.ts';
+import { timelineKey } from '../../../../src/modules/gaps/state-keys.ts';
 import { LIVE_PROPOSALS_KEY, proposalKey, RELEASES_KEY } from '../../../../src/modules/proposals/state-keys.ts';
 import { STORE_ANCHOR_KEY, STORE_KEY } from '../../../../src/modules/store/state-keys.ts';
 import { TASKS_KEY } from '../../../../src/modules/tasks/state-keys.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
+import { RULES_KEYS } from '../../../../src/review/chain/app-version.ts';
+import { basicKeys, type ReadPlan } from '../../core/chain/read-plan.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { documentOf, evaluateOnState } from '../../../../src/review/chain/state-documents.ts';
 import { plannedBrakeProblems } from '../../emergency/brake-problems.ts';
@@ -38,6 +51,46 @@ import { otherRollbacks, rollbackProblem } from './other-rollbacks.ts';
 import type { StatusJson } from './status-json.ts';
 
 const weekMs = 7 * 86_400_000;
+
+const OVERVIEW_KEYS = [
+  LIVE_PROPOSALS_KEY,
+  KEY.clusters,
+  EQUIVOCATIONS_KEY,
+  BRAKES_KEY,
+  KEY.meta,
+  KEY.orgs,
+  RELEASES_KEY,
+  TASKS_KEY,
+  JOINERS_KEY,
+  REPLICAS_KEY,
+  STORE_KEY,
+  STORE_ANCHOR_KEY,
+  OTHER_ROLLBACKS_KEY,
+  STEP_INS_KEY,
+];
+
+export const statusKeys: ReadPlan = (genesis) => [
+  ...basicKeys(genesis),
+  ...OVERVIEW_KEYS,
+  ...RULES_KEYS,
+  ...[
+    KEY.policies,
+    KEY.validators,
+    KEY.configPolicy,
+    TEAMS_KEY,
+    ENGINES_KEY,
+    PLANNED_BRAKES_KEY,
+    TICKETS_KEY,
+    ACCESSES_KEY,
+  ],
+  ...genesis.orgs.flatMap(({ name }) => [breakGlassKey(name), engineReportKey(name)]),
+  ...genesis.validators.flatMap(({ id }) => [spoolsKey(id), liveKey(id)]),
+  ...genesis.clusters.flatMap(({ name, observers }) => [
+    openFindingsKey(name),
+    expectedHooksKey(name),
+    ...observers.map((org) => timelineKey(name, org)),
+  ]),
+];
 
 const emptyChain = {
   isSettling: false,
@@ -77,24 +130,13 @@ export async function provenPart(
   const { reader } = session;
   if ((await reader.head()) === undefined) return emptyChain;
   const freshness = await session.freshness();
-  const { head, values } = await reader.state([
-    LIVE_PROPOSALS_KEY,
-    KEY.clusters,
-    EQUIVOCATIONS_KEY,
-    BRAKES_KEY,
-    KEY.meta,
-    KEY.orgs,
-    RELEASES_KEY,
-    TASKS_KEY,
-    JOINERS_KEY,
-    REPLICAS_KEY,
-    STORE_KEY,
-    STORE_ANCHOR_KEY,
-    OTHER_ROLLBACKS_KEY,
-    STEP_INS_KEY,
-  ]);
+  const { head, values } = await reader.state(OVERVIEW_KEYS);
   const names = documentOf(values, KEY.clusters) ?? [];
-  const open = await openFindings(reader, names);
+  const [open, live, voting] = await Promise.all([
+    openFindings(reader, names),
+    loadProposals(reader, documentOf(values, LIVE_PROPOSALS_KEY) ?? [], false),
+    votingIn(reader, values, nowMs),
+  ]);
   const findings = open.map(describeFinding);
   const provenMs = Math.max(head.header.timeMs, freshness.isFresh ? (freshness.timeMs ?? 0) : 0);
   const companies = organisationsOf(validators).length;
@@ -107,8 +149,6 @@ export async function provenPart(
   const tasks = (await tasksIn(reader, documentOf(values, TASKS_KEY) ?? [])).filter(
     ({ proposed }) => nowMs - Date.parse(proposed) < weekMs,
   );
-  const live = await loadProposals(reader, documentOf(values, LIVE_PROPOSALS_KEY) ?? [], false);
-  const voting = await votingIn(reader, values, nowMs);
   const doubleSigners = describeEquivocations(documentOf(values, EQUIVOCATIONS_KEY) ?? {});
   const exceptions = await emergencies(reader, values, nowMs);
   const ofBrakes =
