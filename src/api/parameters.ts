@@ -68,6 +68,7 @@ export function itemsAsked(route: string, query: Query): number {
     case '/v1/transactions':
     case '/v1/bodies':
       return 10;
+    case '/v1/proposals':
     case '/tile/:level/*':
       return 20;
     // Up to 256 leaves, some megabytes.

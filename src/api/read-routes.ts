@@ -14,6 +14,7 @@ import { indexList, integer, list, recordQuery, single, type Query } from './par
 const stateKeysMax = 500;
 const blocksMax = 500;
 const handoversMax = 100;
+const proposalIdsMax = 10_000;
 
 /**
  * Registers the routes for reading. An answer that contains proofs also contains the certified head against which they
@@ -102,6 +103,15 @@ export async function readRoutes(app: FastifyInstance, { backend }: { backend: A
     if (bytes === undefined) throw new ChainError('BODY_UNKNOWN', { hash });
     return reply.type('application/json').send(Buffer.from(bytes));
   });
+
+  app.get<{ Querystring: Query }>('/v1/proposals', async ({ query }) => ({
+    ids: await backend.searchProposals({
+      states: list(query, 'state'),
+      author: single(query, 'author'),
+      before: integer(query, 'before', 1, Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER),
+      limit: integer(query, 'limit', 1, proposalIdsMax, 50),
+    }),
+  }));
 
   app.get<{ Querystring: Query }>('/v1/archive', async ({ query }) => {
     const items = backend.archived(indexList(query, 'proposals'));

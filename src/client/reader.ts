@@ -18,7 +18,7 @@ import {
 } from '../ledger/index.ts';
 import type { Hash } from '../types/brand.ts';
 import type { JsonObject } from '../types/json.ts';
-import type { Proposal, ProposalDetails } from '../modules/proposals/types.ts';
+import type { Proposal, ProposalDetails, ProposalQuery } from '../modules/proposals/types.ts';
 import type { TxResult } from '../types/transaction.ts';
 import { isLie, isRefusal, jsonOf, listOf, malformed, objectOf, recordOf, verifiedLeaf } from './answer.ts';
 import { EndpointPool, type Liar, type SignedPath } from './endpoint-pool.ts';
@@ -326,6 +326,19 @@ export class ChainReader extends LogReader {
       }
     }
     return ids.flatMap((id) => found.get(id) ?? []);
+  }
+
+  /** The ids that a node names for a list, without proof: it can leave some out. */
+  searchProposals({ states, author, before, limit }: ProposalQuery): Promise<readonly number[]> {
+    const query = new URLSearchParams({ before: String(before), limit: String(limit), ...(author && { author }) });
+    for (const state of states) query.append('state', state);
+    const path = `/v1/proposals?${query.toString()}`;
+    return this.pool.ask(path, async (answer) => {
+      const { ids } = objectOf(answer, path);
+      const isId = (id: unknown): id is number => Number.isSafeInteger(id) && (id as number) > 0;
+      if (!Array.isArray(ids) || ids.length > limit || !ids.every(isId)) throw malformed(path, 'the ids are missing');
+      return ids;
+    });
   }
 
   async #archivedAt(endpoint: string, ids: readonly number[]): Promise<readonly ArchivedState[]> {

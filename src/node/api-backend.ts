@@ -41,6 +41,10 @@ import type { Checkpoints } from '../replica/signing/checkpoints.ts';
 import { type ClusterKeys, entitled } from '../../webhook/ledger/cluster-keys.ts';
 import type { CommandLines } from '../../webhook/ledger/command-lines.ts';
 import type { BodyReaders } from './readers/body-readers.ts';
+import type { ProposalQuery } from '../modules/proposals/types.ts';
+import { timeSlicer } from '../time-slicer.ts';
+import { ProposalSearch } from '../views/proposal-search.ts';
+import { archivedProposal } from './unapproved/named-bodies.ts';
 import { checkLongRequest } from './long-request.ts';
 import { checkProposal } from './proposal-check.ts';
 import { recordPage } from './record-page.ts';
@@ -83,9 +87,11 @@ const { sha256 } = nativeBackend;
 /** Answers the HTTP API from the committed state and the database. */
 export class NodeApiBackend implements ApiBackend {
   readonly #deps: Deps;
+  readonly #proposals: ProposalSearch;
 
   constructor(deps: Deps) {
     this.#deps = deps;
+    this.#proposals = new ProposalSearch(deps.reader, (id) => archivedProposal(deps.store, id, sha256));
   }
 
   genesis(): Uint8Array {
@@ -306,6 +312,10 @@ export class NodeApiBackend implements ApiBackend {
       const leaf = archived === undefined ? undefined : this.leaf(decodeArchived(parseJson(archived)).leaf, logSize);
       return archived === undefined || leaf === undefined ? [] : [{ archived, leaf }];
     });
+  }
+
+  searchProposals(query: ProposalQuery): Promise<readonly number[]> {
+    return this.#proposals.find(query, timeSlicer());
   }
 
   async canonicalize(envelope: Uint8Array): ReturnType<ApiBackend['canonicalize']> {

@@ -18,6 +18,8 @@ export interface Notice {
   readonly eventType: string | undefined;
   /** Nothing can follow. */
   readonly isLast: boolean;
+  /** A receiver that has heard nothing of the entry does not hear this either. */
+  readonly isOnlySequel?: boolean;
   readonly message: () => Message;
   /** Those that it concerns, as far as the state still shows them: see `concerned.ts`. */
   readonly namespaces: () => readonly string[];

@@ -146,7 +146,8 @@ export class Notifier {
       if (notice !== undefined && (key.startsWith('finding/') || notice.affects?.().length))
         this.#remember(key, notice);
       const delivered = this.#branch(key, notice?.leadsTo ?? []);
-      if (notice?.eventType !== undefined && !delivered.includes(notice.eventType)) {
+      const isUnheardOf = notice?.isOnlySequel === true && delivered.length === 0;
+      if (notice?.eventType !== undefined && !delivered.includes(notice.eventType) && !isUnheardOf) {
         const { eventType, message } = notice;
         const accepted = (): void => {
           this.#delivered.set(key, [...delivered, eventType]);

@@ -8,6 +8,7 @@ import { timeOf } from '../client/time-text.ts';
 import { awaitsClaim, isSamePerson, mayVote, type Person } from '../governance/author.ts';
 import { voters } from '../governance/electors.ts';
 import { isSupportedRatification } from '../governance/members/supported-ratification.ts';
+import { isUnattended } from '../governance/progress/attention.ts';
 import { currentVotes } from '../governance/progress/later-votes.ts';
 import { awaitedPeople } from '../governance/progress/progress.ts';
 import { describeRestriction } from '../governance/progress/restriction.ts';
@@ -29,6 +30,8 @@ import { affectedTeams } from './teams.ts';
 /** An author's own vote follows the proposal within moments, and so do the further refusals of one release. */
 const SETTLE_MS = 10_000;
 const SETTLE_MAX_MS = 60_000;
+/** The longest wait for the next attempt of a controller that loops. */
+const RETRY_WAIT_MAX_MS = 3_600_000;
 
 const OUTCOMES: Readonly<Record<string, string>> = {
   rejected: 'was rejected',
@@ -53,6 +56,7 @@ export function proposalNotice(
   return {
     eventType,
     isLast: !isLive(proposal),
+    isOnlySequel: ['GOVERNANCE_REQUEST_REPLACED', 'GOVERNANCE_MADE_ROOM'].includes(proposal.endCode),
     message: () => aboutProposal(reader, proposal, { org, eventType, nowMs }, detailsOf?.(proposal)),
     affects: () => affectedTeams(reader, proposal),
     leadsTo: ballotKeys(proposal, org),
@@ -102,6 +106,10 @@ function isSettling(reader: NoticeReader, proposal: Proposal, nowMs: number): bo
   const { id, origin, openedMs, votes, claims, requester } = proposal;
   // The chain's time may be far ahead of this clock, and must not hold a message back for that long.
   const isWithin = (ms: number, sinceMs: number): boolean => Math.abs(nowMs - sinceMs) < ms;
+  // The wait doubles with each attempt that was replaced, so a loop of any pace soon falls silent.
+  const { retries = 0 } = proposal;
+  const retryWaitMs = Math.min(SETTLE_MS * 2 ** retries, RETRY_WAIT_MAX_MS, proposal.votingMs / 2);
+  if (retries > 0 && isUnattended(proposal) && isWithin(retryWaitMs, openedMs)) return true;
   if (!isWithin(SETTLE_MAX_MS, openedMs)) return false;
   const lastMs = stateDocument(reader, gatheredKey(id))?.lastMs ?? openedMs;
   if (!isWithin(SETTLE_MS, lastMs)) return false;

@@ -2,6 +2,7 @@ import type { FastifyInstance } from 'fastify';
 import { configNaming, configSentence } from '../client/config-title.ts';
 import { nameAmong } from '../client/sentences/naming.ts';
 import { hasOnlyPasskey, passkeyCap, passkeyRefusal } from '../governance/members/passkeys.ts';
+import { peopleFirst } from '../governance/progress/attention.ts';
 import { outcomeText } from '../review/proposal/outcome.ts';
 import { describeProposal } from '../review/proposal/proposal-json.ts';
 import { awaitsVoteOf, loadProposal } from '../review/proposal/proposal.ts';
@@ -60,13 +61,14 @@ export function proposalRoutes(app: FastifyInstance, { chain, sessions, reviews,
   });
 }
 
-/** Oldest first. It reads no contents. */
+/** Those of people first, and the oldest first. It reads no contents. */
 async function waitingFor(chain: PageChain, { member, page }: Visitor): Promise<readonly Waiting[]> {
   const person = { org: page.org.name, member };
   const live = await chain.liveProposals();
   const hasTerminal = page.org.members.some((one) => one.name === member && !hasOnlyPasskey(one));
   return live
     .filter(({ proposal }) => awaitsVoteOf(proposal, person) && (hasTerminal || passkeyCap(proposal) > 0))
+    .toSorted(peopleFirst)
     .map((loaded) => {
       const { id, title, config, changeCount, electors, author, reason, progress } = describeProposal(loaded);
       const first = config[0] === undefined ? title : configSentence(config[0], configNaming(electors, config));

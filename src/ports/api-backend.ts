@@ -4,7 +4,7 @@ import type { AppState, BlockHeader, Certificate, EngineName } from '../types/ch
 import type { Json } from '../types/json.ts';
 import type { ObserverStatus } from '../types/observing.ts';
 import type { TxResult } from '../types/transaction.ts';
-import type { ProposedChange } from '../modules/proposals/types.ts';
+import type { ProposalQuery, ProposedChange } from '../modules/proposals/types.ts';
 import type { ErrorCode } from '../errors/registry.ts';
 import type { ReceiversStatus } from '../types/receiver-status.ts';
 import type { RefusedController } from '../types/refused-controller.ts';
@@ -226,6 +226,8 @@ export interface ApiBackend {
   putDetails(envelope: Uint8Array): Promise<Hash>;
   /** Proposals that are no longer in the state, if this node has them: see `src/ledger/archive.ts`. Each comes with the leaf that proves it. */
   archived(proposals: readonly number[]): readonly { readonly archived: Uint8Array; readonly leaf: LeafProof }[];
+  /** Ids of the proposals that match: those of people first, and the newest first. */
+  searchProposals(query: ProposalQuery): Promise<readonly number[]>;
   /** Resolves when the log of this node has every change that was allowed before the call, and soon if nobody can say so. */
   settled(): Promise<void>;
   /** Signed note of the current tree. If `fresh`, the tree has everything that was acknowledged before the call, and a quorum cosigns it now. */

@@ -1,18 +1,16 @@
 import type { ReadDocuments } from '../execution/documents.ts';
-import { KEY, userBindingKey } from '../execution/state-keys.ts';
+import { userBindingKey } from '../execution/state-keys.ts';
 import { isLive } from '../governance/transitions.ts';
 import { isOutdated } from '../modules/admission/results/accepted-state.ts';
 import { acceptedStatesOf, historyOf } from '../modules/admission/results/history.ts';
-import { liveProposalIds, readProposal, useOf } from '../modules/proposals/proposals.ts';
+import { readProposal, useOf } from '../modules/proposals/proposals.ts';
 import { objectHash } from '../modules/proposals/review-hashes.ts';
 import { targetsOfProposal } from '../modules/proposals/targets.ts';
 import type { Proposal } from '../modules/proposals/types.ts';
 import type { LostRace } from '../ports/admission-ledger.ts';
 import type { Sha256 } from '../ports/crypto.ts';
 import type { ChangeAttributes } from '../types/change.ts';
-
-/** Every refusal pays for this search, and people come back soon after their approval. */
-const SEARCHED_PROPOSALS_MAX = 100;
+import { proposalsOfObject } from './proposals-of-object.ts';
 
 /** Whether a proposal is that of the user who sends this request. */
 export function ownTest(docs: ReadDocuments, sha256: Sha256, { cluster, user }: ChangeAttributes) {
@@ -32,9 +30,8 @@ export function lostRace(
   previous?: number,
 ): LostRace | undefined {
   const object = objectHash(sha256, request);
-  const last = docs.get(KEY.meta)?.proposals ?? 0;
-  const recent = Array.from({ length: Math.min(last, SEARCHED_PROPOSALS_MAX) }, (_, i) => last - i);
-  const changes = [...new Set([previous ?? last, ...recent, ...liveProposalIds(docs)])].flatMap((id) =>
+  const ids = new Set([...(previous === undefined ? [] : [previous]), ...proposalsOfObject(docs, object)]);
+  const changes = [...ids].flatMap((id) =>
     targetsOfProposal(docs, id)
       .filter((target) => target.object === object)
       .map((target) => ({

@@ -7,10 +7,9 @@ import { committeeOf, voters } from '../governance/electors.ts';
 import { policiesFor, type Ruled } from '../execution/users.ts';
 import { warningPolicies } from '../governance/match.ts';
 import type { PolicySpec } from '../governance/policy.ts';
-import { unusedCount } from '../governance/transitions.ts';
 import { permissionOf, type Permission } from '../modules/admission/permission.ts';
 import { brakesOf } from '../modules/emergency/brake.ts';
-import { liveProposalIds, readProposal } from '../modules/proposals/proposals.ts';
+import { readProposal } from '../modules/proposals/proposals.ts';
 import type { Proposal } from '../modules/proposals/types.ts';
 import type { Evaluation } from '../ports/admission-ledger.ts';
 import type { Sha256 } from '../ports/crypto.ts';
@@ -18,6 +17,7 @@ import type { Predictions } from '../ports/ledger-reader.ts';
 import type { AttestedChange, ChangeAttributes } from '../types/change.ts';
 import { lostRace } from './lost-race.ts';
 import { deploysObject } from './object-deployers.ts';
+import { readyProposals } from './proposals-of-object.ts';
 import { senderOf } from './sender.ts';
 import { waitingProposal } from './waiting-proposal.ts';
 import { plannedBrakesOf, plannedStopOf } from '../modules/emergency/planned-brake.ts';
@@ -97,8 +97,7 @@ function approvedFor(docs: ReadDocuments, attributes: ChangeAttributes): number 
   const title = changeTitle(attributes);
   const isAlike = (one: Proposal): boolean =>
     one.title === title && one.cluster === attributes.cluster && (one.caller ?? attributes.user) === attributes.user;
-  const live = liveProposalIds(docs).map((id) => readProposal(docs, id) as Proposal);
-  return live.findLast((one) => isAlike(one) && one.unused === 'READY' && unusedCount(one) > 0)?.id ?? null;
+  return readyProposals(docs).findLast(isAlike)?.id ?? null;
 }
 
 /** As in the progress of a vote, the approval of the only organisation is counted in people. */

@@ -142,6 +142,8 @@ export const SINCE_VERSION = {
   passkeys: 12,
   /** A planned brake can have many periods, and a vote can skip one. */
   weeklyBrakes: 12,
+  /** A refusal replaces its user's earlier ones for that object. A full queue costs the user who fills it, and stops no vote on the configuration. */
+  loopingControllers: 12,
 } as const;
 
 /** The rules of the last release. A chain with older rules can only be read, exported, verified, backed up and voted to newer ones. */

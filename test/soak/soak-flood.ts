@@ -10,7 +10,7 @@ import { quantile } from '../bench/figure.ts';
 import { Committee } from '../cluster/harness/committee.ts';
 import { createConfigMap, createNamespace, proposalOf, type ApiResult } from '../cluster/harness/objects.ts';
 import { twoApprovals } from '../cluster/harness/policies.ts';
-import { OPEN_PER_REQUESTER_MAX } from '../../src/modules/proposals/proposals.ts';
+import { OPEN_PER_REQUESTER_MAX } from '../../src/modules/committee/proposal-room.ts';
 import { startPlayground, type Playground } from '../../tools/playground/playground.ts';
 import { MemoryWatch } from './measure/memory-watch.ts';
 import { nodeMetrics, sumOf } from './measure/node-metrics.ts';

@@ -8,7 +8,7 @@ const proposalsMax = 500;
 /** Time between two checks whether a summary is due. */
 export const summaryCheckMs = 60_000;
 
-/** New refusals that one user may cause. `atOnce` is twice the number of proposals that one user may have open. */
+/** New refusals that one user may cause. `atOnce` is three times the number of proposals that one user may have open. */
 const newRefusals: Rate = { atOnce: 300, perSecond: 1 };
 /** Number of users in memory. The one that was inactive for longest is forgotten, and starts with a full limit again. */
 const usersMax = 10_000;

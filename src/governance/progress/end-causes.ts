@@ -1,6 +1,7 @@
 /** Why a proposal or its approval has ended, by its `endCode`. Each text follows the word "because". */
 export const END_CAUSES: Readonly<Record<string, string>> = {
   GOVERNANCE_PROPOSED_BY_PERSON: 'a newer proposal contains the same changes',
+  GOVERNANCE_REQUEST_REPLACED: 'its user has sent a newer change of the same object',
   GOVERNANCE_RELEASE_REPLACED: 'a newer release has replaced it',
   GOVERNANCE_OBJECT_CHANGED: 'another change to the same object came first',
   GOVERNANCE_INCIDENT_ENDED: 'the incident has ended',

@@ -47,6 +47,7 @@ import { noteIncidentWrite } from './incident-refusals.ts';
 import { noteOtherCompany } from './other-company.ts';
 import { noteOvertaking } from './overtaking.ts';
 import { noteRecreationStep } from './recreation.ts';
+import { hasComeBack, replaceEarlierAttempts } from './repetition.ts';
 import { useAccess } from '../access/access.ts';
 import { statesBase } from '../../change/index.ts';
 
@@ -190,8 +191,11 @@ function refuseAndPropose(
   const { attributes, digest } = attestation;
   const binding = bindingOf(matched, attributes, digest.result !== undefined);
   const outdated = heldDigest(x.docs, attributes.cluster, boundDigest(digest, binding))?.proposal;
+  const isBack = hasComeBack(x, attributes, boundDigest(digest, binding));
   const result = createProposal(x, tx, { ...attestation, binding }, leaf, matched);
   if (outdated !== undefined) endIfReplaced(x, outdated);
+  if (x.appVersion >= SINCE_VERSION.loopingControllers && result.proposal !== null)
+    replaceEarlierAttempts(x, attributes, result.proposal, isBack);
   return result;
 }
 

@@ -199,10 +199,15 @@ export const proposalsErrors = {
     (p) => `a later release replaced the unapplied changes of proposal ${p.proposal}`,
     'Apply the later release: kubectl chain releases.',
   ),
+  GOVERNANCE_REQUEST_REPLACED: entry<{ proposal: number }>(
+    409,
+    (p) => `a newer request of the same user for the same object has replaced proposal ${p.proposal}`,
+    'Vote on the newer proposal. To keep a proposal open, claim it or vote on it.',
+  ),
   GOVERNANCE_MADE_ROOM: entry<{ proposal: number }>(
     409,
     (p) =>
-      `proposal ${p.proposal} was closed to make room: too many proposals were open, and it was the oldest that no author had claimed`,
+      `proposal ${p.proposal} was closed to make room: too many proposals were open, and nobody had claimed it or voted on it`,
     'Run the refused command again to open a new proposal, and claim that one as its author.',
   ),
   GOVERNANCE_POLICY_CHANGED: entry<{ proposal: number }>(

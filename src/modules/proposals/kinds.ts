@@ -59,8 +59,8 @@ export const transactions = {
     signer: byVoter,
     lane: 'reserved',
     isSentByAllNodes: false,
-    // A refused ballot from a terminal keeps its number, and a passkey cannot choose another one.
-    naturalKey: (p) => [p.proposal, p.org, p.member, p.sequence, ...(p.alg === 'passkey' ? [p.alg] : [])],
+    // A refused ballot keeps its number. A terminal then takes the next one, which a passkey cannot do.
+    naturalKey: (p) => [p.proposal, p.org, p.member, p.sequence, ...(p.alg === 'passkey' ? [p.alg, p.termsHash] : [])],
     check: 'execute',
     execute: executeBallot,
   },

@@ -3,7 +3,6 @@ import type { ChangeState, ChangeUse, Proposal, ProposalState } from './types.ts
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import type { ErrorCode } from '../../errors/registry.ts';
-import { isUnclaimedAutomatic } from '../../governance/author.ts';
 import { organisationsOf } from '../../governance/replicas.ts';
 import { bodyHolders, bodyHoldersNeeded } from '../../governance/tally.ts';
 import { electorsOf } from '../../governance/electors.ts';
@@ -34,19 +33,12 @@ import {
 } from './state-keys.ts';
 import { KEY } from '../../execution/state-keys.ts';
 import { scopedDigest } from '../../codec/caller.ts';
-import { hasReservedRoom, isAbandoned } from '../committee/proposal-room.ts';
+import { displacedIn, hasReservedRoom, OPEN_PER_ORG_MAX, OPEN_PER_REQUESTER_MAX } from '../committee/proposal-room.ts';
 import { withCurrentRoster } from './roster.ts';
 import { deployerMemberOf } from '../../execution/users.ts';
 
 /** If nobody could fetch the bodies in ten minutes, they will probably never arrive. The requester is then told so. */
 export const BODIES_WAIT_MS = 600_000;
-/**
- * Limits a controller that creates proposals without end. A release may have this many objects: with a lower limit, a
- * tool that applies a release repeatedly would displace its own proposals before anybody could vote.
- */
-export const OPEN_PER_REQUESTER_MAX = 100;
-/** Also bounds the lists that each proposal writes. */
-const OPEN_PER_ORG_MAX = 300;
 
 /** A proposal before it has an id. */
 export type Draft = Pick<
@@ -348,11 +340,8 @@ function nextInstance(x: Execution, cluster: string, digests: readonly Hash[]): 
   return 1 + Math.max(0, ...earlier);
 }
 
-/**
- * Makes room for a new proposal if a limit is reached: ends the oldest one that a refusal opened and that has neither
- * claims nor votes, or that is abandoned. Throws GOVERNANCE_PROPOSALS_CAP.
- */
-function makeRoom(x: Execution, draft: Pick<Draft, 'cluster' | 'requester' | 'requirements'>): void {
+/** Makes room for a new proposal if a limit is reached. Throws GOVERNANCE_PROPOSALS_CAP. */
+function makeRoom(x: Execution, draft: Pick<Draft, 'kind' | 'cluster' | 'requester' | 'requirements'>): void {
   const [requester, org] = openLists(x, draft);
   const caps = [
     { key: requester, max: OPEN_PER_REQUESTER_MAX, who: draft.requester.user },
@@ -361,15 +350,14 @@ function makeRoom(x: Execution, draft: Pick<Draft, 'cluster' | 'requester' | 're
   const listed = (key: StateKey<readonly number[]>): readonly Proposal[] =>
     openList(x, key).map((id) => proposalById(x, id));
   for (const { key, max, who } of caps) {
-    if (openList(x, key).length < max || hasReservedRoom(x.docs, draft, () => listed(requester))) continue;
-    // Never one with votes: nobody must be able to undo a vote by reaching the limit.
-    const oldest = listed(key).find(
-      (proposal) =>
-        (isUnclaimedAutomatic(proposal) && proposal.votes.length === 0) ||
-        (x.appVersion >= SINCE_VERSION.recusal && isAbandoned(x.docs, proposal)),
+    if (openList(x, key).length < max || hasReservedRoom(x, draft, () => listed(requester))) continue;
+    const queue = listed(key).filter(
+      ({ kind }) => x.appVersion < SINCE_VERSION.loopingControllers || kind === draft.kind,
     );
-    if (oldest === undefined) throw new ChainError('GOVERNANCE_PROPOSALS_CAP', { who, max });
-    closeProposal(x, oldest, 'EXPIRED', 'GOVERNANCE_MADE_ROOM');
+    if (queue.length < max) continue;
+    const displaced = displacedIn(x, queue);
+    if (displaced === undefined) throw new ChainError('GOVERNANCE_PROPOSALS_CAP', { who, max });
+    closeProposal(x, displaced, 'EXPIRED', 'GOVERNANCE_MADE_ROOM');
   }
 }
 

@@ -274,6 +274,10 @@ export interface Proposal {
   readonly rejectedUntilMs?: number;
   /** Indexes of the changes that a stored change of their object has overtaken, ascending. */
   readonly overtaken?: readonly number[];
+  /** Indexes of the changes that a later refusal of the same user has replaced. From app version 12 on, as is `retries`. */
+  readonly replaced?: readonly number[];
+  /** How many proposals in a row were replaced before this one. */
+  readonly retries?: number;
   /** The bystanders who have sent one of its changes in vain; see `takeover.ts`. From app version 10 on. */
   readonly missed?: readonly { readonly change: number; readonly user: string }[];
   /** Hash of the body that lists the changes (details.ts); empty for a configuration. */
@@ -324,6 +328,19 @@ export interface Proposal {
   readonly endCode: string;
   /** Only for a move to another engine that failed, because these validators were not ready. */
   readonly notReady?: readonly OrgId[];
+}
+
+export interface ProposalFilter {
+  /** Empty: any. */
+  readonly states: readonly string[];
+  /** `ORG/MEMBER` who has opened or claimed it. */
+  readonly author?: string | undefined;
+}
+
+export interface ProposalQuery extends ProposalFilter {
+  /** Only lower ids. */
+  readonly before: number;
+  readonly limit: number;
 }
 
 /** The end of an approval that had begun. */

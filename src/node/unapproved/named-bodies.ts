@@ -45,7 +45,7 @@ function listedIn(details: Uint8Array): readonly DetailedChange[] {
 }
 
 /** The last state of a proposal that has left the state tree. */
-export function archivedProposal(log: Log, id: number, sha256: Sha256): Proposal | undefined {
+export function archivedProposal(log: Omit<Log, 'index'>, id: number, sha256: Sha256): Proposal | undefined {
   const bytes = log.archived(proposalKey(id));
   const archived = bytes && decodeArchived(parseJson(bytes));
   const leaf = archived && log.readLeaf(archived.leaf);

@@ -62,10 +62,6 @@ export async function loadProposal(reader: ChainReader, id: number, inFull = tru
   return again;
 }
 
-/** Whether every change has been made. A proposal for a cluster stays APPROVED then; only one for the configuration becomes EXECUTED. */
-export const isExecuted = ({ state, kind, executed, changeCount }: Proposal): boolean =>
-  state === 'EXECUTED' || (state === 'APPROVED' && kind === 'change' && executed === changeCount);
-
 /** Without those that do not exist, or that no node has in its archive. A list needs neither bodies nor the use of each change; `inFull` requests these too. */
 export async function loadProposals(
   reader: ChainReader,

@@ -11,6 +11,7 @@ import { ENGINE } from './scenes/engine.ts';
 import { GRANTS } from './scenes/grants.ts';
 import { PULL_REQUESTS } from './scenes/pull-requests.ts';
 import { REASONS } from './scenes/reasons.ts';
+import { LOOPS } from './scenes/loops.ts';
 import { METERING } from './scenes/metering.ts';
 import { OTHER_COMPANY } from './scenes/other-company.ts';
 import { OVERSIGHT } from './scenes/oversight.ts';
@@ -30,6 +31,7 @@ const SCENES = [
   ...OTHER_COMPANY,
   ...THROWAWAY_PODS,
   ...GRACE_PERIODS,
+  ...LOOPS,
   ...PLANNED_BRAKES,
   ...PULL_REQUESTS,
   ...REASONS,

@@ -36,7 +36,10 @@ import { nativeBackend } from '../../../src/crypto/index.ts';
 import type { Hash, Height, OrgId, Round } from '../../../src/types/brand.ts';
 import type { Json } from '../../../src/types/json.ts';
 import type { HandoverPayload } from '../../../src/modules/committee/types.ts';
-import type { ProposedChange } from '../../../src/modules/proposals/types.ts';
+import type { ProposalQuery, ProposedChange } from '../../../src/modules/proposals/types.ts';
+import { archivedProposal } from '../../../src/node/unapproved/named-bodies.ts';
+import { timeSlicer } from '../../../src/time-slicer.ts';
+import { ProposalSearch } from '../../../src/views/proposal-search.ts';
 import { sha256, signerByKey, type TestChain } from '../state-machine/test-chain.ts';
 
 /** A node with a chain in memory: the real routes and the real state machine, without consensus, network and disk. */
@@ -49,6 +52,7 @@ export class FakeNode implements ApiBackend {
   shownHeight: number | null = null;
   /** Age of these validators' cosignatures in seconds. */
   readonly cosignedAgo = new Map<string, number>();
+  #proposals: ProposalSearch | undefined;
   org: string;
   appVersionNewest = APP_VERSION_NEWEST;
   onCanonicalize: ((envelope: Uint8Array) => { change: ProposedChange; body: Uint8Array }) | undefined;
@@ -247,6 +251,15 @@ export class FakeNode implements ApiBackend {
       const { leaf } = JSON.parse(Buffer.from(archived).toString()) as { leaf: number };
       return [{ archived, leaf: this.leaf(leaf, this.head()?.state.logSize ?? 0) as LeafProof }];
     });
+  }
+
+  searchProposals(query: ProposalQuery): Promise<readonly number[]> {
+    const log = {
+      archived: (key: string) => this.chain.source.archive.get(key),
+      readLeaf: (index: number) => this.entry(index),
+    };
+    this.#proposals ??= new ProposalSearch(this.chain.app, (id) => archivedProposal(log, id, sha256));
+    return this.#proposals.find(query, timeSlicer());
   }
 
   async settled(): Promise<void> {}

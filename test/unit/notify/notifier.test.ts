@@ -106,6 +106,24 @@ function asked(content: string, user = 'ann@beta'): number {
   return id;
 }
 
+test('a controller that loops falls silent, and its last proposal is announced once it stands', async () => {
+  start();
+  await quiet();
+  for (let attempt = 1; attempt <= 6; attempt += 1) {
+    asked(`at ${attempt}`, 'system:serviceaccount:ops:sync');
+    chain.advance(2 * SETTLE_MS);
+    await quiet();
+    if (attempt <= 2) await until(() => server.received.length === 2 * attempt - 1);
+  }
+  const ofFirstTwo = [1, 2].flatMap((id) => [`proposal/${id}/waiting`, `proposal/${id}/superseded`]);
+  const heard = () => server.received.map(({ body }) => (body as { id: string }).id.split('/').slice(2).join('/'));
+  await until(() => heard().length >= ofFirstTwo.length);
+  expect(heard()).toEqual(ofFirstTwo);
+  chain.advance(2 ** 5 * SETTLE_MS);
+  await until(() => heard().length > ofFirstTwo.length);
+  expect(heard()).toEqual([...ofFirstTwo, 'proposal/6/waiting']);
+});
+
 test('an organisation hears that a proposal waits for its vote, and what became of it, each once', async () => {
   start();
   await quiet();

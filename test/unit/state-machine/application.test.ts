@@ -349,7 +349,7 @@ describe('time', () => {
     const chain = new TestChain().ready();
     // Twenty per requester, a hundred per organisation.
     for (let i = 0; i < 110; i++)
-      chain.review(changeOf(`c${i}`, { user: i < 60 ? `u${i % 6}` : `ann@${ORGS[i % 3]}` }));
+      chain.review(changeOf(`c${i}`, { name: `web-${i}`, user: i < 60 ? `u${i % 6}` : `ann@${ORGS[i % 3]}` }));
     expect(chain.app.liveProposals()).toHaveLength(110);
     chain.advance(600_000).block();
     expect(chain.app.liveProposals()).toHaveLength(10);

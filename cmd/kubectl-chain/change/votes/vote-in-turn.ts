@@ -1,3 +1,4 @@
+import { peopleFirst } from '../../../../src/governance/progress/attention.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { BallotChoice } from '../../../../src/modules/proposals/types.ts';
 import { type Signing, identityOf, signerName, signerOf, type Identity } from '../../core/chain/identity.ts';
@@ -73,6 +74,7 @@ async function stillWaiting(
   const isOld = (await oldRulesOf(reader)) !== undefined;
   const waiting = (await loadProposals(reader, ids, false))
     .filter((loaded) => awaitsSigner(loaded, signer))
+    .toSorted(peopleFirst)
     .map(({ proposal }) => proposal)
     .filter(({ config }) => !isOld || isUpgrade(config));
   const releases = Map.groupBy(waiting, ({ id, release }) => release?.proposals[0] ?? id);

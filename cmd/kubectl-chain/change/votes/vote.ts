@@ -8,14 +8,7 @@ import { isStoppable } from '../../../../src/governance/progress/later-votes.ts'
 import type { BallotChoice, Proposal } from '../../../../src/modules/proposals/types.ts';
 import { REASON_MAX } from '../../../../src/schema/limits.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
-import {
-  type Signing,
-  identityOf,
-  signAndSubmit,
-  signerName,
-  signerOf,
-  type Identity,
-} from '../../core/chain/identity.ts';
+import { type Signing, identityOf, signerName, signerOf, type Identity } from '../../core/chain/identity.ts';
 import { isUpgrade, refuseOldRules } from '../../core/chain/old-rules.ts';
 import { reviewKeys } from '../../core/chain/read-plan.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
@@ -23,7 +16,7 @@ import { followProposal } from '../../core/installed-gate/follow-votes.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
-import { ballotOf, isTooLate } from '../../core/proposals/ballot.ts';
+import { ballotOf, castBallot, isTooLate } from '../../core/proposals/ballot.ts';
 import { proposalNumber } from '../../../../src/review/proposal/proposal.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { paintDiff, type Terminal } from '../../core/terminal/terminal.ts';
@@ -233,7 +226,7 @@ export async function castBallots(
     // error here.
     const before = reviewed.slice(0, i);
     const isDecided = (error: unknown): boolean => isTooLate(error) && isInReleaseOf(before, id);
-    const recorded = await signAndSubmit(session, identity, ballot, keysOfTally(proposal)).catch((error: unknown) => {
+    const recorded = await castBallot(session, identity, ballot, keysOfTally(proposal)).catch((error: unknown) => {
       if (isDecided(error)) return undefined;
       throw error;
     });
@@ -241,14 +234,14 @@ export async function castBallots(
       terminal.stderr(`note: proposal/${id} was already decided by your votes on the other proposals of its release\n`);
       continue;
     }
-    const { index } = recorded;
+    const { index, sequence } = recorded;
     const effect = await ballotEffect(session, proposal, index);
     await printOutcome(terminal, options, `proposal/${id}`, 'voted', {
       proposal: id,
       choice,
       org,
       member: member.name,
-      sequence: ballot.sequence,
+      sequence,
       record: index,
       ...effect.fields,
     });

@@ -1,11 +1,11 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { idOf } from '../../../../src/governance/teams/roster.ts';
-import { signAndSubmit, type Identity } from '../chain/identity.ts';
+import type { Identity } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
 import type { SigningOptions } from '../output/options.ts';
 import { confirm, isConfirmed } from '../terminal/confirm.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { ballotOf, isTooLate } from './ballot.ts';
+import { ballotOf, castBallot, isTooLate } from './ballot.ts';
 import { describeProposal } from '../../../../src/review/proposal/proposal-json.ts';
 import { checkedTerms, loadProposal } from '../../../../src/review/proposal/proposal.ts';
 import { plainly, tell } from '../terminal/tell.ts';
@@ -54,7 +54,7 @@ export async function addAuthorVote(
     if (isAwaited && (wish === 'yes' || (await isConfirmed(terminal, `add your vote to proposal/${id}`)))) {
       const termsHash = checkedTerms(chain.genesisHash, proposal, details);
       const ballot = ballotOf(session, identity, { proposal, termsHash }, 'approve', '');
-      await signAndSubmit(session, identity, ballot).catch((error: unknown) => {
+      await castBallot(session, identity, ballot).catch((error: unknown) => {
         // Colleagues were faster.
         if (!isTooLate(error)) throw error;
       });

@@ -1,16 +1,14 @@
-import { isSamePerson } from '../../../../src/governance/author.ts';
-import { identityOf, type Signing } from '../chain/identity.ts';
+import { identityOf } from '../chain/identity.ts';
 import { tolerantReader } from '../chain/tolerant-reader.ts';
 import { clusterNameOf, withReadSession, type Session } from '../chain/session.ts';
 import type { KeyOptions, ListOptions } from '../output/options.ts';
 import { isTable, printList, printOne } from '../output/print.ts';
 import { describeProposal } from '../../../../src/review/proposal/proposal-json.ts';
+import { findProposals, type Found, type Search } from './find-proposals.ts';
 import { proposalViewFor } from './proposal-view.ts';
 import {
-  isExecuted,
   loadProposal,
   loadProposals,
-  proposalIds,
   proposalNumber,
   terminalStates,
   type LoadedProposal,
@@ -59,9 +57,15 @@ export async function proposals(
     const me = isPersonal
       ? ((await signerBeforePassphrase(session, options)) ?? (await identityOf(session, options)))
       : undefined;
-    const fits = filterOf(options, me);
+    const search: Search = {
+      states: statesOf(options),
+      author: me && options.mine === true ? `${me.org}/${me.member.name}` : undefined,
+      awaits: me && options.awaitingMe === true ? (loaded) => awaitsSigner(loaded, me) : undefined,
+      limit,
+      inFull,
+    };
     const load = async (): Promise<Found> => {
-      const page = await find(session, limit, inFull, options.awaitingMe === true, fits);
+      const page = await findProposals(session.reader, search);
       return { ...page, found: await completed(page.found) };
     };
     const { found, truncated, unavailable } = await load();
@@ -70,7 +74,8 @@ export async function proposals(
       unavailable,
     });
     if (me !== undefined && options.awaitingMe === true && found.length === 0) await tellWhoVotes(session, me);
-    if (truncated) terminal.stderr(`note: only the newest ${limit} proposals are shown; use --limit to show more\n`);
+    if (truncated)
+      terminal.stderr(`note: only ${limit} proposals are shown, those of people first; use --limit to show more\n`);
     if (unavailable.length > 0)
       warn(
         terminal,
@@ -80,61 +85,12 @@ export async function proposals(
   });
 }
 
-interface Found {
-  readonly found: readonly LoadedProposal[];
-  /** Older proposals match too. */
-  readonly truncated: boolean;
-  /** Proposals that exist, and could not be read. */
-  readonly unavailable: readonly number[];
-}
-
-/**
- * Newest first. The state proves the last id, and for each id whether the proposal is still in the state. Those that left it after their end come
- * from the nodes' archives. `isLive`: only those that can still change, which the state lists; the others are not read.
- */
-async function find(
-  { reader }: Session,
-  limit: number,
-  inFull: boolean,
-  isLive: boolean,
-  fits: (loaded: LoadedProposal) => boolean,
-): Promise<Found> {
-  const { last, live } = await proposalIds(reader);
-  const ids = isLive ? live.toReversed() : Array.from({ length: last }, (_, i) => last - i);
-  const fitting: LoadedProposal[] = [];
-  const unavailable: number[] = [];
-  for (let at = 0; at < ids.length && fitting.length <= limit; at += LIMIT_DEFAULT) {
-    const asked = ids.slice(at, at + LIMIT_DEFAULT);
-    const loaded = await loadProposals(reader, asked, false);
-    unavailable.push(...asked.filter((id) => !loaded.some(({ proposal }) => proposal.id === id)));
-    fitting.push(...loaded.filter(fits));
-  }
-  const shown = fitting.slice(0, limit);
-  const truncated = fitting.length > limit;
-  if (!inFull) return { found: shown, truncated, unavailable };
-  const found: LoadedProposal[] = [];
-  for (let at = 0; at < shown.length; at += LIMIT_DEFAULT) {
-    const page = shown.slice(at, at + LIMIT_DEFAULT).map(({ proposal }) => proposal.id);
-    found.push(...(await loadProposals(reader, page, true)));
-  }
-  return { found, truncated, unavailable };
-}
-
-function filterOf(options: ProposalsOptions, me: Signing | undefined): (loaded: LoadedProposal) => boolean {
+function statesOf(options: ProposalsOptions): readonly string[] {
   const states = listed(options.state ?? []).map((state) => state.toUpperCase());
   const unknown = states.find((state) => state !== 'OPEN' && state !== 'APPROVED' && !terminalStates.has(state));
   if (unknown !== undefined)
     throw usageError(`--state ${unknown}: must be OPEN, APPROVED or one of ${[...terminalStates].join(', ')}`);
-  return (loaded) =>
-    (states.length === 0 ||
-      states.includes(loaded.proposal.state) ||
-      (states.includes('EXECUTED') && isExecuted(loaded.proposal))) &&
-    (options.mine !== true || me === undefined || isMine(loaded.proposal, me)) &&
-    (options.awaitingMe !== true || me === undefined || awaitsSigner(loaded, me));
-}
-
-function isMine({ requester, claims }: LoadedProposal['proposal'], { org, member }: Signing): boolean {
-  return [requester, ...claims].some((author) => isSamePerson(author, { org, member: member.name }));
+  return states;
 }
 
 async function watch(

@@ -46,6 +46,7 @@ import { releasesNow } from '../../optional/releases/releases.ts';
 import { RECENT_PROPOSALS, votingProblems, votingTimes, type VotingJson } from './voting-times.ts';
 import { tasksIn, taskWarnings } from '../../optional/tasks/tasks.ts';
 import { assessClusters, clusterJson, clusterProblems } from './cluster-health.ts';
+import { queueProblems } from './full-queues.ts';
 import { clusterGaps, currentGaps, pastGaps } from './gaps.ts';
 import { otherRollbacks, rollbackProblem } from './other-rollbacks.ts';
 import type { StatusJson } from './status-json.ts';
@@ -195,6 +196,7 @@ export async function provenPart(
       ...currentGaps(gaps),
       ...taskWarnings(tasks).map((line) => warning('task', line)),
       ...votingProblems(voting),
+      ...queueProblems(live),
       ...ofBrakes,
     ],
   };

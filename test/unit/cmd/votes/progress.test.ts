@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { ProposalJson } from '../../../../src/review/proposal/proposal-json.ts';
 import { proposalView, proposalViewFor } from '../../../../cmd/kubectl-chain/core/proposals/proposal-view.ts';
 import { refusedAnswer } from '../../../../webhook/refusal/answer.ts';
-import type { ChainOptions } from '../../state-machine/test-chain.ts';
+import { hashOf, type ChainOptions } from '../../state-machine/test-chain.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import { attested, newChain, refused, updateRequest } from '../chain-fixtures.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
@@ -47,6 +47,17 @@ test('in one company, the vote, the refusal, the list and the review count and n
   expect(err).toMatch(
     /2 of 2: ann, bob\nYour vote decides: proposal\/1 is approved until .*\nNext, .* runs the refused command/,
   );
+});
+
+test('a ballot that the log has refused does not keep its member from voting again', async () => {
+  const { as, chain } = committee({ approvals: 2 });
+  for (const sequence of [1, 2]) {
+    const { txs } = chain.block(chain.sign(chain.ballot('beta', 1, { sequence, termsHash: hashOf('earlier terms') })));
+    expect(txs[0]?.result).toMatchObject({ decision: 'REFUSED', code: 'GOVERNANCE_BALLOT_TERMS' });
+  }
+  const { out } = await as('ann of beta', 'approve', '1', '--yes', '-o=json');
+  expect(JSON.parse(out)).toMatchObject({ sequence: 3 });
+  expect(chain.proposal(1).votes).toMatchObject([{ org: 'beta', choice: 'approve' }]);
 });
 
 test.each([

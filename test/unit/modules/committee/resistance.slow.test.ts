@@ -235,8 +235,10 @@ test('she cannot fill the room for her removal, and her proposals give way after
     chain.review(changeOf(`refused ${i}`, { name: `b-${i}`, user: 'cat@alpha' }));
     chain.vote('alpha', newestProposal(chain), { member: 'cat' });
   }
-  expect(decideBy(chain, ['ann', 'bob'], newcomer('dan'))).toBe('REFUSED GOVERNANCE_PROPOSALS_CAP');
+  expect(decideBy(chain, ['ann', 'bob'], newcomer('dan'))).toBe('EXECUTED');
   freeze(chain, 'alpha', 'bob', 'cat');
   expect(decideBy(chain, ['ann', 'bob'], removal(chain, 'alpha', 'cat'))).toBe('EXECUTED');
-  expect(decideBy(chain, ['ann', 'bob'], newcomer('dan'))).toBe('EXECUTED');
+  // More than the places that a member has in a full queue.
+  for (let i = 0; i < 5; i += 1)
+    expect(chain.propose('alpha', [changeOf(`next ${i}`, { name: `c-${i}` })])).toBe('DONE OK');
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
 import type { Hash, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
-import { OPEN_PER_REQUESTER_MAX } from '../../../../src/modules/proposals/proposals.ts';
+import { OPEN_PER_REQUESTER_MAX } from '../../../../src/modules/committee/proposal-room.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { alone, changeOf, hashOf, ORGS, sha256, signerOf, type TestChain } from '../../state-machine/test-chain.ts';
@@ -447,7 +447,7 @@ describe('a proposal by a person', () => {
 describe('a flood of refusals', () => {
   test('closes the oldest unclaimed proposal first', () => {
     const chain = alone().ready();
-    for (let i = 0; i < MANY; i++) chain.review(changeOf(`c${i}`));
+    for (let i = 0; i < MANY; i++) chain.review(changeOf(`c${i}`, { name: `web-${i}` }));
     chain.claim('alpha', 1);
     // An organisation that fills the limit must not cancel a vote.
     chain.vote('beta', 2);

@@ -2,7 +2,7 @@ import { isSamePerson, countsOnlySignatures, mayVote } from '../../../../../src/
 import { idOf } from '../../../../../src/governance/teams/roster.ts';
 import { signAndSubmit, signerOf, type Identity } from '../../../core/chain/identity.ts';
 import type { Session } from '../../../core/chain/session.ts';
-import { ballotOf, isTooLate } from '../../../core/proposals/ballot.ts';
+import { ballotOf, castBallot, isTooLate } from '../../../core/proposals/ballot.ts';
 import { describeProposal } from '../../../../../src/review/proposal/proposal-json.ts';
 import { checkedTerms, loadProposal, type LoadedProposal } from '../../../../../src/review/proposal/proposal.ts';
 import { review, type Reviewed } from '../../votes/vote.ts';
@@ -72,7 +72,7 @@ export async function signAsAuthor(
     }
     const { isAuthor, lacksVote } = await standing();
     if (!isAuthor || !lacksVote) return;
-    await signAndSubmit(session, identity, ballotOf(session, identity, terms, 'approve', ''));
+    await castBallot(session, identity, ballotOf(session, identity, terms, 'approve', ''));
     terminal.stdout(`proposal/${id} voted\n`);
   } catch (error) {
     // Colleagues were faster, and the next step reports their decision.
