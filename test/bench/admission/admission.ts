@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { print, quantile } from '../figure.ts';
-import { footprintOf } from './footprint.ts';
+import { footprintOf, memoryOf } from './footprint.ts';
 import { enableCounters } from './node-usage.ts';
 import { createConfigMaps, scenarios, type Scenario, type Values } from './scenarios.ts';
 import {
@@ -109,6 +109,9 @@ async function compare(subjects: readonly Subject[], peer: Subject, name: string
     for (const [subject, runs] of ofSubjects) runs.push(await measure(subject, scenario));
   }
   for (const [subject, runs] of ofSubjects) printBeside(subject, runs, peer, ofPeer, name);
+  // The working tree comes last, after the commits.
+  const [tree, ...commits] = [...ofSubjects].toReversed();
+  if (tree !== undefined) for (const commit of commits) printBeside(...tree, ...commit, name);
 }
 
 function printBeside(
@@ -135,7 +138,8 @@ let runCount = 0;
 /** One run, with what the API server counted in it. */
 async function measure(subject: Subject, scenario: Scenario): Promise<Values> {
   const before = await webhookTimes(subject.cluster);
-  const values = { ...(await scenario.run(subject, `run-${(runCount += 1)}`)) };
+  const measured = await scenario.run(subject, `run-${(runCount += 1)}`);
+  const values = { ...measured, ...(subject.playground && memoryOf(subject.playground)) };
   for (const [webhook, { calls, seconds }] of addedTimes(before, await webhookTimes(subject.cluster))) {
     values[`API server's mean for ${webhook}`] = { value: (seconds * 1_000) / calls, unit: 'ms' };
     values[`calls of ${webhook}`] = { value: calls, unit: '1' };

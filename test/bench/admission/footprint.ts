@@ -10,22 +10,30 @@ import type { Values } from './scenarios.ts';
 const SETTLE_MS = 2_000;
 const MEGABYTE = 1e6;
 
+const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
+
 /** The memory of all nodes together after `create` has made so many objects, and the growth of their databases. */
 export async function footprintOf(
-  { layout, state: { nodes } }: Playground,
+  playground: Playground,
   creates: number,
   create: () => Promise<unknown>,
 ): Promise<Values> {
-  const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
+  const { layout, state } = playground;
   const diskBytes = (): number =>
-    sum(nodes.map((node) => bytesOnDisk(join(filesOf(layout, node).dataDir, databaseFolder))));
+    sum(state.nodes.map((node) => bytesOnDisk(join(filesOf(layout, node).dataDir, databaseFolder))));
   const before = diskBytes();
   await create();
   await sleep(SETTLE_MS);
-  const pids = nodes.flatMap(({ process }) => process?.pid ?? []);
+  return {
+    ...memoryOf(playground),
+    'disk of all nodes for each create': { value: (diskBytes() - before) / creates, unit: 'B' },
+  };
+}
+
+export function memoryOf({ state }: Playground): Values {
+  const pids = state.nodes.flatMap(({ process }) => process?.pid ?? []);
   return {
     'resident memory of all nodes': { value: sum(pids.map(residentBytes)) / MEGABYTE, unit: 'MB' },
     'anonymous memory of all nodes': { value: sum(pids.map(anonymousBytes)) / MEGABYTE, unit: 'MB' },
-    'disk of all nodes for each create': { value: (diskBytes() - before) / creates, unit: 'B' },
   };
 }

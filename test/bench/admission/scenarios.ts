@@ -21,7 +21,8 @@ export interface Scenario {
 }
 
 const BURST_OBJECTS = 200;
-const APPROVED_OBJECTS = 100;
+/** Until the observer has reported the last approved change as stored. */
+const CONFIRMED_MS = 1_500;
 const EXEMPT_WRITES = 300;
 const ROLLOUT_PODS = 300;
 const waitMaxMs = 600_000;
@@ -29,14 +30,23 @@ const waitMaxMs = 600_000;
 const creates = (clients: number, calls: number, rounds: number): Scenario => ({
   controlPlane: 'api',
   rounds,
-  run: async ({ cluster, playground }, tag) => {
-    const before = playground && (await usageOf(playground));
-    const values = await timed(cluster, () => createConfigMaps(cluster, tag, clients, calls));
-    // The last receipted changes still need their block. That work belongs to this run, and must not slow down the peer's.
-    const after = playground && (await sleep(batchDelayMs + 200).then(() => usageOf(playground)));
-    return { ...values, ...(before && after && usagePerCreate(before, after, calls)) };
-  },
+  run: (subject, tag) =>
+    withUsage(subject, calls, batchDelayMs + 200, () => createConfigMaps(subject.cluster, tag, clients, calls)),
 });
+
+/** The nodes still work for `settleMs` after the last answer. That work belongs to this run, and must not slow down the next subject. */
+async function withUsage(
+  { cluster, playground }: Subject,
+  calls: number,
+  settleMs: number,
+  loop: () => Promise<LoopResult>,
+): Promise<Values> {
+  if (playground === undefined) return timed(cluster, loop);
+  const before = await usageOf(playground);
+  const values = await timed(cluster, loop);
+  await sleep(settleMs);
+  return { ...values, ...usagePerCreate(before, await usageOf(playground), calls) };
+}
 
 async function timed(cluster: Cluster, loop: () => Promise<LoopResult>): Promise<Values> {
   const apiServer = cluster.processes.filter(({ name }) => name.includes('apiserver')).map(({ pid }) => pid);
@@ -75,7 +85,8 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   '1 client': creates(1, 150, 5),
   '16 clients': creates(16, 320, 5),
   'exempt writes': { controlPlane: 'api', rounds: 9, run: exemptWrites },
-  'approved writes': { controlPlane: 'api', rounds: 9, run: approvedWrites },
+  'approved writes': approvedCreates(1, 100),
+  'approved writes, 16 clients': approvedCreates(16, 192),
   'burst of 200': { controlPlane: 'api', rounds: 3, run: burst },
   'rollout of 300 pods': { controlPlane: 'full', rounds: 1, run: rollout },
 };
@@ -96,25 +107,23 @@ async function exemptWrites({ cluster, playground }: Subject, tag: string): Prom
   return timed(cluster, () => closedLoop(1, EXEMPT_WRITES, renew));
 }
 
-/** One client creates ConfigMaps in `shop` that two members have approved. A peer without a chain just creates them, and several companies have no such namespace. */
-async function approvedWrites({ cluster, playground }: Subject, tag: string): Promise<Values> {
-  if (playground !== undefined && !playground.state.isCompany) return {};
-  if (playground !== undefined) {
-    const stdin = Array.from({ length: APPROVED_OBJECTS }, (_, index) => configMap(`${tag}-${index}`)).join('\n---\n');
-    const run = async (member: string, args: string): Promise<string> => {
+/** Creates ConfigMaps in `shop` that two members have approved. A peer without a chain just creates them, and several companies have no such namespace. */
+function approvedCreates(clients: number, calls: number): Scenario {
+  const run: Scenario['run'] = async (subject, tag) => {
+    const { cluster, playground } = subject;
+    if (playground === undefined) return timed(cluster, () => createConfigMaps(cluster, tag, clients, calls));
+    if (!playground.state.isCompany) return {};
+    const stdin = Array.from({ length: calls }, (_, index) => configMap(`${tag}-${index}`)).join('\n---\n');
+    const plugin = async (member: string, args: string): Promise<string> => {
       const { code, stdout, shown } = await playground.chain(member, args.split(' '), { stdin, timeoutMs: waitMaxMs });
       if (code !== 0) throw new Error(`kubectl chain ${args}: ${shown}`);
       return stdout.trim();
     };
-    const proposal = await run('alice', 'propose change -n shop -f - --yes -o name');
-    for (const member of ['bob', 'carol']) await run(member, `approve ${proposal} --yes`);
-  }
-  const values = await timed(cluster, () =>
-    createConfigMaps(cluster, tag, 1, APPROVED_OBJECTS, playground ? 'shop' : 'default'),
-  );
-  // The observer reports them a moment later, which must not slow down the next subject.
-  await sleep(playground === undefined ? 0 : 2_000);
-  return values;
+    const proposal = await plugin('alice', 'propose change -n shop -f - --yes -o name');
+    for (const member of ['bob', 'carol']) await plugin(member, `approve ${proposal} --yes`);
+    return withUsage(subject, calls, CONFIRMED_MS, () => createConfigMaps(cluster, tag, clients, calls, 'shop'));
+  };
+  return { controlPlane: 'api', rounds: 9, run };
 }
 
 /** `kubectl apply -k` of a folder with 200 ConfigMaps: one process that asks for and creates one after the other. */
