@@ -3,6 +3,9 @@ import { isChainError } from '../../errors/chain-error.ts';
 import { localKey } from './key.ts';
 import type { Table } from './table.ts';
 
+/** As long as a decided block waits. */
+const soonMs = 100;
+
 /** Data of this node only: last signed checkpoint, observer positions, mesh secrets. Never part of the chain's state. */
 export class LocalValues {
   readonly #table: Table;
@@ -32,9 +35,14 @@ export class LocalValues {
     return text === undefined ? undefined : (JSON.parse(text) as T);
   }
 
-  /** Stores a value without waiting. If the database is closed, the earlier value stays. Every other error ends the process, because nothing can be stored any more. */
-  save(name: string, value: string | Uint8Array): void {
-    this.put(name, typeof value === 'string' ? utf8Encode(value) : value).catch((error: unknown) => {
+  /**
+   * Stores a value without waiting. If the database is closed, the earlier value stays. Every other error ends the process, because nothing can be
+   * stored any more. `soon` lets it share the transaction of the next blocks: for a value that changes with each write to the cluster, and that a
+   * start can work out again.
+   */
+  save(name: string, value: string | Uint8Array, when: 'now' | 'soon' = 'now'): void {
+    const bytes = typeof value === 'string' ? utf8Encode(value) : value;
+    this.#table.write([[this.#key(name), bytes]], when === 'soon' ? soonMs : 0).catch((error: unknown) => {
       if (!isChainError(error, 'STORE_CLOSED')) throw error;
     });
   }

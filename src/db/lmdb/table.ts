@@ -15,6 +15,12 @@ export type Write = readonly [key: Buffer, value: Uint8Array | null, pack?: () =
 /** A lingering layer with this many writes, which is a block of some ten records, is packed in the background. */
 const backgroundWritesMin = 128;
 
+/**
+ * A body would have to wait for the transaction of a lingering layer, which writes a page for nearly every row. So while bodies keep coming, the layer
+ * lingers again, within these limits. Consensus would stop if many more blocks waited.
+ */
+export const LINGER_AGAIN = { timesMax: 20, writesMax: 4_096, batchesMax: 24 };
+
 export interface KeyRange {
   /** Inclusive lower bound. */
   readonly from: Buffer;
@@ -30,6 +36,8 @@ interface Layer {
   readonly writes: Map<string, Write>;
   readonly callers: { readonly resolve: () => void; readonly reject: (error: ChainError) => void }[];
   state: 'lingering' | 'ahead' | 'due' | 'writing';
+  /** Calls with several writes, which are mostly blocks. */
+  batches: number;
 }
 
 /**
@@ -53,6 +61,8 @@ export class Table {
   readonly #layers: Layer[] = [];
   #writer: Promise<void> | undefined;
   #lingering: NodeJS.Timeout | undefined;
+  /** Whether a write went ahead since that timer began. */
+  #wasOvertaken = false;
   #failure: ChainError | undefined;
   #closed = false;
 
@@ -139,13 +149,14 @@ export class Table {
     const layer = this.#waitingLayer() ?? this.#newLayer(this.#layers.length, 'lingering');
     const done = this.#keep(writes, layer);
     if (lingerMs === 0) this.#endLingering();
-    else this.#lingering ??= setTimeout(() => void this.#packAndWrite(), lingerMs);
+    else if (this.#lingering === undefined) this.#linger(layer, lingerMs, LINGER_AGAIN.timesMax);
     return done;
   }
 
   /** The same at once, but without the writes that linger. These must not have its keys, and it must not depend on them. */
   writeAhead(writes: readonly Write[]): Promise<void> {
     if (this.#waitingLayer()?.state !== 'lingering') return this.write(writes);
+    this.#wasOvertaken = true;
     const before = this.#layers.at(-2);
     const done = this.#keep(writes, before?.state === 'ahead' ? before : this.#newLayer(-1, 'ahead'));
     this.#startWriter();
@@ -158,15 +169,26 @@ export class Table {
   }
 
   #newLayer(at: number, state: Layer['state']): Layer {
-    const layer: Layer = { writes: new Map(), callers: [], state };
+    const layer: Layer = { writes: new Map(), callers: [], state, batches: 0 };
     this.#layers.splice(at, 0, layer);
     return layer;
   }
 
   #keep(writes: readonly Write[], layer: Layer): Promise<void> {
     for (const write of writes) layer.writes.set(write[0].toString('latin1'), write);
+    if (writes.length > 1) layer.batches += 1;
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     return new Promise((resolve, reject) => layer.callers.push({ resolve, reject }));
+  }
+
+  #linger(layer: Layer, lingerMs: number, timesLeft: number): void {
+    this.#wasOvertaken = false;
+    this.#lingering = setTimeout(() => {
+      const hasRoom = layer.writes.size < LINGER_AGAIN.writesMax && layer.batches < LINGER_AGAIN.batchesMax;
+      const mayWait = layer.state === 'lingering' && timesLeft > 0 && hasRoom;
+      if (mayWait && this.#wasOvertaken) this.#linger(layer, lingerMs, timesLeft - 1);
+      else void this.#packAndWrite();
+    }, lingerMs);
   }
 
   /** Packing is most of this thread's work for a block. The layer lingers until it is done, so that `writeAhead` still overtakes it. */

@@ -167,7 +167,7 @@ export class UnapprovedBodies {
     for (; leaves < now.leaves && performance.now() < leavesEndMs; leaves += 1) this.#noteRecord(leaves, live);
     this.#seen = { leaves, proposal, live: known.filter((id) => live.has(id)) };
     if (this.#due.size === 0 && leaves < this.#savedLeaves + SAVED_EVERY_LEAVES) return;
-    this.#local.save('seen', JSON.stringify(this.#seen));
+    this.#local.save('seen', JSON.stringify(this.#seen), 'soon');
     this.#savedLeaves = leaves;
   }
 
@@ -240,7 +240,8 @@ export class UnapprovedBodies {
   }
 
   #markNeeded(hashes: readonly Hash[]): void {
-    for (const name of hashes.map(neededName)) if (this.#local.get(name) === undefined) this.#local.save(name, '');
+    for (const name of hashes.map(neededName))
+      if (this.#local.get(name) === undefined) this.#local.save(name, '', 'soon');
   }
 
   #setDue(hash: Hash, due: Due): void {

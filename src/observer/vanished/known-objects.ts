@@ -48,7 +48,7 @@ export class KnownObjects {
   }
 
   save(known: KnownObject): void {
-    this.#local.save(PREFIX + known.uid, JSON.stringify(known));
+    this.#local.save(PREFIX + known.uid, JSON.stringify(known), 'soon');
   }
 
   forget(uid: string): void {

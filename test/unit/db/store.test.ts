@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import * as fc from 'fast-check';
 import { openDatabaseForReading, Table } from '../../../src/db/index.ts';
+import { LINGER_AGAIN } from '../../../src/db/lmdb/table.ts';
 import { hashKey, numberKey, stateBucketKey } from '../../../src/db/lmdb/key.ts';
 import { RewritableLmdb } from '../../../src/db/lmdb/rewrite.ts';
 import { blockOf, chain, hashOf, minuteOf, opened, temporaryFolder } from './fixture.ts';
@@ -377,6 +378,22 @@ describe('a large write that lingers', () => {
     const { written } = await packing(ROWS - 1);
     await expect(written).rejects.toMatchObject({ code: 'STORE_IO' });
   });
+});
+
+test('a write lingers again while bodies keep going ahead of it, but not for ever', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const table = Table.open(temporaryFolder(), { readOnly: false });
+  onTestFinished(() => table.close());
+  let isWritten = false;
+  void table.write([[Buffer.from('block'), Buffer.of(1)]], 100).then(() => (isWritten = true));
+  let bodies = 0;
+  for (; bodies < 100; bodies += 1) {
+    await table.writeAhead([[Buffer.from(`body ${bodies}`), Buffer.of(1)]]);
+    if (isWritten) break;
+    vi.advanceTimersByTime(100);
+  }
+  expect(bodies).toBe(LINGER_AGAIN.timesMax + 1);
 });
 
 test('P8: a write that fails ahead of lingering ones fails them too', async () => {
