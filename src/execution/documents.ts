@@ -78,6 +78,8 @@ export class Documents extends DocumentReader {
   readonly #below: DocumentReader | undefined;
   /** Keys that this block has written, even if the write was rolled back. Only other keys may be read from `below`. */
   readonly #written = new Set<string>();
+  /** During `encodingOnce`: documents that the overlay does not have yet. */
+  #unencoded: Map<string, object> | undefined;
 
   /** `below`: documents of exactly the state that the overlay starts from. */
   constructor(overlay: StateOverlay, below?: DocumentReader) {
@@ -98,22 +100,48 @@ export class Documents extends DocumentReader {
 
   put<T extends object>(key: StateKey<T>, value: NoInfer<T>): void {
     this.#written.add(key);
-    this.#overlay.put(key, canonicalJson(value));
+    if (this.#unencoded === undefined) this.#overlay.put(key, canonicalJson(value));
+    else this.#unencoded.set(key, value);
     this.parsed.set(key, value);
   }
 
   delete(key: string): void {
     this.#written.add(key);
+    this.#unencoded?.delete(key);
     this.#overlay.delete(key);
     this.parsed.delete(key);
   }
 
+  /**
+   * Like `atomically`, for a body that writes the same documents many times: only their last versions are encoded. So only these are checked against
+   * the largest size.
+   */
+  encodingOnce(body: () => void): void {
+    this.atomically(() => {
+      const outer = this.#unencoded;
+      this.#unencoded = new Map();
+      try {
+        body();
+        this.#encode();
+      } finally {
+        this.#unencoded = outer;
+      }
+    });
+  }
+
+  #encode(): void {
+    for (const [key, value] of this.#unencoded ?? []) this.#overlay.put(key, canonicalJson(value));
+    this.#unencoded?.clear();
+  }
+
   /** Runs `body`. If it throws, all its writes are undone. */
   atomically<T>(body: () => T): T {
+    this.#encode();
     const mark = this.#overlay.mark();
     try {
       return body();
     } catch (error) {
+      this.#unencoded?.clear();
       this.#overlay.rollback(mark);
       this.parsed.clear();
       throw error;

@@ -190,7 +190,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
     sink: bypass.attribution,
     positions: {
       load: (key) => deps.local.json<WatchPosition>(`watch/${key}`),
-      save: (key, position) => deps.local.save(`watch/${key}`, JSON.stringify(position)),
+      save: (key, position) => deps.local.save(`watch/${key}`, JSON.stringify(position), 'soon'),
       // This fails only while the node stops.
       delete: (key) => void deps.local.delete(`watch/${key}`).catch(() => undefined),
       namespacesOf: (key) => deps.local.within(`watch/${key}/`).names(''),
@@ -216,7 +216,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
     publish,
     position: {
       load: () => deps.local.json<number>(checkedName),
-      save: (leaf) => deps.local.save(checkedName, String(leaf)),
+      save: (leaf) => deps.local.save(checkedName, String(leaf), 'soon'),
     },
     missed: deps.missed,
     now: () => performance.now(),
@@ -269,7 +269,8 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
   return {
     poke: () => {
       meter.follow();
-      void persistence.evaluate();
+      // The answers that waited for this block leave first.
+      setImmediate(() => void persistence.evaluate());
     },
     isStarting: () => bypass.isStarting,
     comparison: () => bypass.comparison.check(),

@@ -45,7 +45,10 @@ export function executeObservation(
   if (sees !== undefined)
     x.docs.put(shared, { sequence: x.docs.get(shared)?.sequence ?? 0, sight: { sees, atMs: x.timeMs } });
   const needed = observersNeeded(x.validators.length, cluster);
-  for (const result of results) observe(x, cluster, org, result, needed);
+  // Each result of a large release shortens the same proposal, and the same list of due transitions.
+  x.docs.encodingOnce(() => {
+    for (const result of results) observe(x, cluster, org, result, needed);
+  });
   return done();
 }
 

@@ -46,15 +46,21 @@ export class PendingDecisions {
       decisions.add(decision);
       const { attributes, bodyHash } = attestation;
       wanted.add(bodyHash);
-      // Only the nodes whose webhook was called have the body of an admitted request.
-      const body = this.#bodies.get(bodyHash) ?? store.getBody(bodyHash);
-      if (body === undefined) this.#search(bodyHash);
-      else this.#bodies.set(bodyHash, body);
+      // The uid alone shows whether an object was created.
+      const body = attributes.operation === 'CREATE' ? undefined : this.#bodyOf(bodyHash);
       pending.push({ ...awaited, attributes, isSeen: isObserved(attestation), body });
     }
     for (const hash of this.#bodies.keys()) if (!wanted.has(hash)) this.#bodies.delete(hash);
     for (const decision of this.#attestations.keys()) if (!decisions.has(decision)) this.#attestations.delete(decision);
     return pending;
+  }
+
+  /** Only the nodes whose webhook was called have the body of an admitted request. */
+  #bodyOf(hash: Hash): Uint8Array | undefined {
+    const body = this.#bodies.get(hash) ?? this.#deps.store.getBody(hash);
+    if (body === undefined) this.#search(hash);
+    else this.#bodies.set(hash, body);
+    return body;
   }
 
   #reserved(): readonly AwaitedReport[] {

@@ -43,7 +43,7 @@ const evaluateIntervalMs = 500;
 const retryMs = 5_000;
 /**
  * Each report costs a record, and often a whole block. This limit lets a single change be reported at once, while a
- * large release is reported in batches.
+ * large release is reported in batches. A report takes a token for each of its changes, or all that are left.
  */
 const REPORT_RATE = { atOnce: 20, perSecond: 1 };
 
@@ -53,7 +53,7 @@ export interface PendingDecision {
   readonly attributes: ChangeAttributes;
   /** True if observers attested the change themselves, after finding it in the cluster. */
   readonly isSeen: boolean;
-  /** The body of the admitted request, or undefined if this node does not have it yet. */
+  /** The body of the admitted request, or undefined if it is a CREATE, or this node does not have it yet. */
   readonly body: Uint8Array | undefined;
   readonly decidedMs: number;
   /**
@@ -136,7 +136,8 @@ export class PersistenceTracker {
         if (!pending.some(({ decision }) => decision === known)) this.#reported.delete(known);
       if (results.length > 0) {
         for (const { decision } of results) this.#reported.add(decision);
-        this.#reports.take(1, performance.now());
+        const nowMs = performance.now();
+        this.#reports.take(Math.min(results.length, this.#reports.left(nowMs)), nowMs);
         await this.#deps.publish(results);
         setTimeout(() => results.forEach(({ decision }) => this.#reported.delete(decision)), retryMs).unref();
       }

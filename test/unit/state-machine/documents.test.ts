@@ -93,3 +93,22 @@ test('a missing key is looked up once, but only some thousand of them are rememb
   expect([committed.get(keyOf('missing/0')), committed.get(keyOf('missing/4999'))]).toEqual([undefined, undefined]);
   expect(lookUp.mock.calls).toEqual([['missing/4999']]);
 });
+
+test('a body that encodes each document once leaves the same state, also if a part of it fails', () => {
+  const rootAfter = (run: (docs: Documents, body: () => void) => void): string => {
+    const { docs, overlay } = begin().block();
+    run(docs, () => {
+      for (const key of ['a', 'b', 'c']) docs.put(keyOf(key), { n: 2 });
+      docs.put(keyOf('a'), { n: 3 });
+      docs.delete('b');
+      const fail = (): never => {
+        docs.put(keyOf('c'), { n: 4 });
+        throw new Error('refused');
+      };
+      expect(() => docs.atomically(fail)).toThrow('refused');
+      docs.put(keyOf('d'), { was: docs.get(keyOf('c')) });
+    });
+    return overlay.root();
+  };
+  expect(rootAfter((docs, body) => docs.encodingOnce(body))).toBe(rootAfter((_, body) => body()));
+});
