@@ -83,7 +83,7 @@ export function hookLedgers(deps: Deps): {
     awaitEarlierWrites,
     knownRefusals: new KnownRefusals({
       reader: app,
-      readBarrier,
+      readBarrier: (limitMs) => host.writeBarrier(limitMs),
       awaitEarlierWrites,
       now,
       putBody,
@@ -105,7 +105,7 @@ export function hookLedgers(deps: Deps): {
       reader: app,
       signed: (payload, submit) => own.signed(payload, submit),
       submitter,
-      allowedAreRecorded,
+      allowedAreRecorded: (limitMs) => host.receiptedAreRecorded(limitMs),
       putBody,
       now,
       warn,

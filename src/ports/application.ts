@@ -104,6 +104,14 @@ export interface ApplicationInfo {
  * could use the same object. A proposer leaves out invalid transactions. In a received block, anything invalid or a different app hash makes the
  * whole block invalid.
  */
+/** A block that gets its transactions one at a time. Do not use it after a commit. */
+export interface BlockInProgress {
+  /** Executes the transaction. Undefined if it is not allowed in this block, or does not fit; then nothing of it remains. */
+  add(tx: Uint8Array): ExecutedTx | undefined;
+  /** Completes the block, in steps. Call it once. */
+  seal(): Generator<void, ExecutedBlock, void>;
+}
+
 export interface Application {
   /** The largest transaction of a block. Default: TX_BYTES_MAX. */
   readonly txBytesMax?: number;
@@ -123,6 +131,8 @@ export interface Application {
   prepareProposal(input: ProposeInput): ExecutedBlock;
   /** The same, for a caller that pauses between the steps. It must not continue after a commit. */
   readonly prepareInSteps?: ((input: ProposeInput) => Generator<void, ExecutedBlock, void>) | undefined;
+  /** The same, for a caller that does not have all transactions yet. */
+  readonly beginBlock?: (terms: Omit<ProposeInput, 'txs'>) => BlockInProgress;
   /** Executes a received block. It does not check whether the block is in time, because that only matters for prevotes. */
   processProposal(
     block: Block,

@@ -82,7 +82,7 @@ export class ReplicaComponents {
     this.pipeline = this.#createPipeline();
     this.mesh = this.#createMesh();
     this.gossip = this.#createGossip();
-    this.submitter = new Submitter(this.gossip, now);
+    this.submitter = new Submitter(this.gossip, now, (...change) => this.engine.openBlock.take(...change));
     this.haltState = new HaltState({ store, metrics, log, fatal });
     this.applier = this.#createApplier(onCommitted);
     this.engine = this.#createEngine(opened);

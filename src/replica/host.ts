@@ -24,6 +24,7 @@ import { openTendermint } from './tendermint/open.ts';
 
 const housekeepingMs = 1_000;
 const readyCheckMs = 20;
+const openBlockWaitMs = 2_000;
 /** A node that is at most this many blocks behind catches up before a change must be answered. */
 const fewBlocks = 50;
 /** An expired transaction stays this long, so that a block of about the same time can still record it as expired. */
@@ -236,15 +237,32 @@ export class ConsensusHost {
 
   /** Resolves to true when every block that was decided before the call is applied here; to false after `limitMs`, or at once if this node is not ready. */
   async readBarrier(limitMs: number): Promise<boolean> {
+    this.#components.engine.openBlock.close();
     return this.notReadyReason() === null && this.#components.readIndex.wait(limitMs);
+  }
+
+  /** The same for a change that this node submits next. It comes after those of an open block, and need not wait for them. */
+  async writeBarrier(limitMs: number): Promise<boolean> {
+    return this.#components.engine.openBlock.isOpen || this.readBarrier(limitMs);
   }
 
   /**
    * Resolves to true when every change that any webhook allowed before the call is in a decided block, and to false if nobody knows after `limitMs`, by default 2 s.
    * What this node submits afterwards comes after all of them.
    */
-  allowedAreRecorded(limitMs?: number): Promise<boolean> {
+  async allowedAreRecorded(limitMs?: number): Promise<boolean> {
+    if (this.hasOpenBlock && !(await this.readBarrier(limitMs ?? openBlockWaitMs))) return false;
+    return this.receiptedAreRecorded(limitMs);
+  }
+
+  /** The same, except for the changes of an open block. What this node submits afterwards comes after those too. */
+  receiptedAreRecorded(limitMs?: number): Promise<boolean> {
     return this.#components.receipts.settled(limitMs);
+  }
+
+  /** Whether this node may have allowed changes whose block it has not applied yet. */
+  get hasOpenBlock(): boolean {
+    return this.#components.engine.openBlock.height > this.app.info().height;
   }
 
   /** Resolves when a transaction could be submitted, and after `limitMs` at the latest. */

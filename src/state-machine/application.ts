@@ -1,6 +1,13 @@
 import type { Block, BlockHeader, Genesis } from '../types/chain.ts';
 import type { Hash, Height, PublicKeyHex, ValidatorId } from '../types/brand.ts';
-import type { Application, ApplicationInfo, CheckResult, ExecutedBlock, ProposeInput } from '../ports/application.ts';
+import type {
+  Application,
+  ApplicationInfo,
+  BlockInProgress,
+  CheckResult,
+  ExecutedBlock,
+  ProposeInput,
+} from '../ports/application.ts';
 import type { CryptoBackend, SignedBytes, VerifyEd25519 } from '../ports/crypto.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import type { StateReader, TreeSource } from '../ports/state.ts';
@@ -16,7 +23,7 @@ import { pairHintOf } from '../modules/admission/pairing.ts';
 import { cometAt } from '../modules/engine/heights.ts';
 import { DocumentReader, Documents, type ReadDocuments } from '../execution/documents.ts';
 import { dueAt } from '../execution/due.ts';
-import { beginExecution, executeTxs, type BlockFacts } from './execute-block.ts';
+import { beginExecution, runBlock, type BlockFacts, type RunningBlock } from './execute-block.ts';
 import type { Chain } from '../execution/execution.ts';
 import { writeGenesisState } from './genesis-state.ts';
 import { isRefusal } from '../execution/refusal.ts';
@@ -78,6 +85,7 @@ export function createApplication(options: ApplicationOptions): Application & Le
       signedHere: (tx: Uint8Array, key: PublicKeyHex) => engine.signedHere(tx, key),
       prepareProposal: (input: ProposeInput) => finish(engine.prepareInSteps(input)),
       prepareInSteps: (input: ProposeInput) => engine.prepareInSteps(input),
+      beginBlock: (terms: BlockTerms) => engine.beginBlock(terms),
       processProposal: (block: Block) => engine.processProposal(block),
       commit: (executed: ExecutedBlock) => engine.commit(executed),
       headerOf: (height: Height) => engine.headerOf(height),
@@ -160,15 +168,16 @@ class StateMachine {
    */
   upcoming(): Upcoming {
     const { appVersion, validators } = this.#last;
+    const height = this.#last.height + 1;
     const timeMs = this.#nextTimeMs(this.#options.nowMs?.() ?? 0);
     const count = dueAt(this.#docs, timeMs).length;
-    if (count === 0 || this.outdated() !== null) return { docs: this.#docs, timeMs, appVersion };
+    if (count === 0 || this.outdated() !== null) return { docs: this.#docs, height, timeMs, appVersion };
     if (this.#afterDue?.count !== count) {
       const x = beginExecution(this.chain, this.#overlay(), validators, this.#facts(timeMs, []), this.#docs);
       runDueTransitions(x);
       this.#afterDue = { count, docs: x.docs };
     }
-    return { docs: this.#afterDue.docs, timeMs, appVersion };
+    return { docs: this.#afterDue.docs, height, timeMs, appVersion };
   }
 
   #nextTimeMs(nowMs: number): number {
@@ -233,26 +242,28 @@ class StateMachine {
   }
 
   /** Takes the transactions that are valid in this block, in the given order, up to the governed limits. */
-  prepareInSteps(input: ProposeInput): Steps<ExecutedBlock> {
+  *prepareInSteps(input: ProposeInput): Steps<ExecutedBlock> {
+    const block = this.beginBlock(input);
+    for (const tx of input.txs) {
+      yield;
+      block.add(tx);
+    }
+    return yield* block.seal();
+  }
+
+  beginBlock(terms: BlockTerms): BlockInProgress {
     const { blockBytesMax, blockTxsMax } = this.#last.params;
     const room = { bytes: blockBytesMax, txs: blockTxsMax };
-    const decoded = (bytes: Uint8Array): DecodedTransaction | undefined => this.#decodedOrNone(bytes);
-    function* offered(): Generator<DecodedTransaction> {
-      for (const bytes of input.txs) {
-        if (bytes.length > room.bytes || room.txs === 0) continue;
-        const tx = decoded(bytes);
-        if (tx === undefined) continue;
-        room.bytes -= bytes.length;
-        room.txs -= 1;
-        yield tx;
-      }
-    }
-    const giveBack = (tx: DecodedTransaction, error: unknown): void => {
-      this.#refusalOf(error);
-      room.bytes += tx.bytes.length;
-      room.txs += 1;
+    const block = this.#begin(terms);
+    const add = (bytes: Uint8Array): ReturnType<BlockInProgress['add']> => {
+      const tx = bytes.length > room.bytes || room.txs === 0 ? undefined : this.#decodedOrNone(bytes);
+      const executed = tx && block.add(tx, (error) => this.#refusalOf(error));
+      if (executed === undefined) return undefined;
+      room.bytes -= bytes.length;
+      room.txs -= 1;
+      return executed;
     };
-    return this.#execute(input, offered(), giveBack);
+    return { add, seal: block.seal };
   }
 
   /** Executes everything again and compares. A block that no honest proposer could have made is refused with the reason. */
@@ -312,22 +323,25 @@ class StateMachine {
       const reason = { height: header.height, index: txs.indexOf(tx), reason: refusal.message };
       throw new ChainError('LEDGER_BLOCK_TX', reason, { cause: refusal });
     };
-    const executed = finish(this.#execute({ ...header, lastCertificate: block.lastCertificate }, txs, refuse));
+    const running = this.#begin({ ...header, lastCertificate: block.lastCertificate });
+    for (const tx of txs) running.add(tx, (error) => refuse(tx, error));
+    const executed = finish(running.seal());
     checkResults(header, executed.block.header);
     return executed;
   }
 
-  *#execute(
-    terms: BlockTerms,
-    offered: Iterable<DecodedTransaction>,
-    onDropped: (tx: DecodedTransaction, error: unknown) => void,
-  ): Steps<ExecutedBlock> {
+  #begin(terms: BlockTerms): Pick<RunningBlock, 'add'> & Pick<BlockInProgress, 'seal'> {
     const outdated = this.outdated();
     if (outdated !== null) throw new ChainError('LEDGER_APP_VERSION', outdated);
     const overlay = this.#overlay();
     const facts = this.#facts(terms.timeMs, this.#seen(terms));
     const x = beginExecution(this.chain, overlay, this.#last.validators, facts, this.#docs);
-    const executed = yield* executeTxs(x, facts, offered, onDropped);
+    const running = runBlock(x, facts);
+    return { add: running.add, seal: () => this.#seal(terms, running, overlay) };
+  }
+
+  *#seal(terms: BlockTerms, running: RunningBlock, overlay: StateOverlay): Steps<ExecutedBlock> {
+    const executed = running.end();
     yield* overlay.hashChanges();
     const base = { last: this.#last, tree: this.#tree, source: this.#options.source };
     const block = sealBlock(this.chain, base, terms, executed, overlay);

@@ -12,7 +12,6 @@ import type { DecodedTransaction } from '../ledger/transaction.ts';
 import { auditEntries, type AuditEntry } from '../ledger/audit-index.ts';
 import { leafBytes } from '../ledger/leaf.ts';
 import type { StateOverlay } from '../ledger/state/state-overlay.ts';
-import type { Steps } from '../math/steps.ts';
 import { metaOf } from '../execution/active-config.ts';
 import { Documents, type DocumentReader } from '../execution/documents.ts';
 import { runDueTransitions } from './kinds.ts';
@@ -78,17 +77,15 @@ export function beginExecution(
   };
 }
 
-/**
- * Runs a block. It first does the work that depends only on time, such as ending overdue proposals, and then executes
- * each transaction in `offered`. A transaction that is not allowed in the block is passed to `onDropped`, which throws
- * if that makes the whole block invalid.
- */
-export function* executeTxs(
-  x: Execution,
-  facts: BlockFacts,
-  offered: Iterable<DecodedTransaction>,
-  onDropped: (tx: DecodedTransaction, error: unknown) => void,
-): Steps<ExecutedTxs> {
+/** The transactions of a block, as they are executed. */
+export interface RunningBlock {
+  /** If the transaction is not allowed in the block, nothing of it remains. `onDropped` then throws if that makes the whole block invalid. */
+  add(tx: DecodedTransaction, onDropped: (error: unknown) => void): ExecutedTx | undefined;
+  end(): ExecutedTxs;
+}
+
+/** Runs a block. It first does the work that depends only on time, such as ending overdue proposals. */
+export function runBlock(x: Execution, facts: BlockFacts): RunningBlock {
   recordLastBlock(x, facts.last);
   beginEpochs(x);
   dropExpired(x);
@@ -97,34 +94,37 @@ export function* executeTxs(
   noteUpgradeToRights(x);
   noteUpgradeToGracePeriods(x);
   runDueTransitions(x);
+  const { height, timeMs, appVersion } = facts;
   const taken: Uint8Array[] = [];
-  const hashes: Hash[] = [];
   const leaves: Uint8Array[] = [];
   const txs: ExecutedTx[] = [];
   const indexes: AuditEntry[] = [];
-  for (const tx of offered) {
-    yield;
-    const leaf = (facts.firstLeaf + taken.length) as LeafIndex;
-    let bytes: Uint8Array;
-    let result: ExecutedTx['result'];
-    try {
-      [bytes, result] = attempt(x, () => {
-        const outcome = executeTx(x, tx, leaf);
-        return [leafBytes({ height: facts.height, index: leaf, ...outcome }, tx.bytes), outcome.result] as const;
-      });
-    } catch (error) {
-      onDropped(tx, error);
-      continue;
-    }
-    taken.push(tx.bytes);
-    hashes.push(tx.hash);
-    leaves.push(bytes);
-    txs.push({ hash: tx.hash, leaf, result });
-    indexes.push(...auditEntries(leaf, tx.payload, result, facts.timeMs));
-  }
-  endEpoch(x);
-  storeExpiring(x);
-  const { height, timeMs, appVersion } = facts;
-  x.docs.put(KEY.meta, { ...metaOf(x.docs), height, timeMs, appVersion });
-  return { taken, hashes, leaves, txs, indexes, execution: x };
+  return {
+    add(tx, onDropped) {
+      const leaf = (facts.firstLeaf + taken.length) as LeafIndex;
+      let bytes: Uint8Array;
+      let result: ExecutedTx['result'];
+      try {
+        [bytes, result] = attempt(x, () => {
+          const outcome = executeTx(x, tx, leaf);
+          return [leafBytes({ height, index: leaf, ...outcome }, tx.bytes), outcome.result] as const;
+        });
+      } catch (error) {
+        onDropped(error);
+        return undefined;
+      }
+      indexes.push(...auditEntries(leaf, tx.payload, result, timeMs));
+      const executed = { hash: tx.hash, leaf, result };
+      taken.push(tx.bytes);
+      leaves.push(bytes);
+      txs.push(executed);
+      return executed;
+    },
+    end() {
+      endEpoch(x);
+      storeExpiring(x);
+      x.docs.put(KEY.meta, { ...metaOf(x.docs), height, timeMs, appVersion });
+      return { taken, hashes: txs.map(({ hash }) => hash), leaves, txs, indexes, execution: x };
+    },
+  };
 }

@@ -25,6 +25,7 @@ import { plannedBrakesOf, plannedStopOf } from '../modules/emergency/planned-bra
 /** The time and the rules of a block that begins now, and the state after its due transitions. */
 export interface Upcoming {
   readonly docs: ReadDocuments;
+  readonly height: number;
   readonly timeMs: number;
   readonly appVersion: number;
 }
@@ -35,9 +36,14 @@ const KNOWN = [...OBSTACLES, 'GOVERNANCE_POD_NOT_SEEN'];
 
 /** They get no access to the last block, so that none of them can answer by its time. */
 export function createPredictions(sha256: Sha256, upcoming: () => Upcoming): Predictions {
-  const permission = (change: AttestedChange, { docs, timeMs, appVersion } = upcoming()): Permission => {
+  // The webhook asks several questions about one request, mostly within the same millisecond.
+  let last: { readonly change: AttestedChange; readonly now: Upcoming; readonly found: Permission } | undefined;
+  const permission = (change: AttestedChange, now = upcoming()): Permission => {
+    const { docs, height, timeMs, appVersion } = now;
+    if (last?.change === change && last.now.height === height && last.now.timeMs === timeMs) return last.found;
     const matched = policiesFor({ docs, sha256, appVersion }, readPolicies(docs), change.attributes);
-    return permissionOf(docs, sha256, matched, change, timeMs, appVersion);
+    last = { change, now, found: permissionOf(docs, sha256, matched, change, timeMs, appVersion) };
+    return last.found;
   };
   return {
     evaluate: (change) => {

@@ -9,6 +9,23 @@ import type { OrderingContext } from './ordering.ts';
 
 type Deps = Pick<OrderingContext, 'app' | 'self' | 'mempool' | 'sha256' | 'now' | 'log'>;
 
+/** The header's fields of this node's next block, other than those that follow from its transactions. */
+export function nextBlockTerms(
+  { app, self, sha256 }: Pick<Deps, 'app' | 'self' | 'sha256'>,
+  lastCertificate: Certificate | null,
+  timeMs: number,
+): Omit<ProposeInput, 'txs'> {
+  const { height, blockId } = app.info();
+  return {
+    height: (height + 1) as Height,
+    proposer: self,
+    timeMs,
+    previous: blockId,
+    lastCertificate,
+    lastCertificateHash: certificateHashOf(lastCertificate, sha256),
+  };
+}
+
 /** Builds and executes proposals for the next height, for any engine. Their duration limits the size of the next ones. */
 export class BlockBuilder {
   readonly #deps: Deps;
@@ -31,20 +48,12 @@ export class BlockBuilder {
 
   /** The same in steps. The caller must not continue after another block was applied. */
   *buildInSteps(lastCertificate: Certificate | null): Steps<ExecutedBlock> {
-    const { app, mempool, self, sha256, now } = this.#deps;
+    const { app, mempool, now } = this.#deps;
     const info = app.info();
     const startedMs = now();
     const timeMs = Math.max(startedMs, info.timeMs + 1);
     const txs = mempool.batch(info.params.blockBytesMax, this.txsMax, timeMs);
-    const input = {
-      height: (info.height + 1) as Height,
-      proposer: self,
-      timeMs,
-      previous: info.blockId,
-      lastCertificate,
-      lastCertificateHash: certificateHashOf(lastCertificate, sha256),
-      txs,
-    };
+    const input = { ...nextBlockTerms(this.#deps, lastCertificate, timeMs), txs };
     const { executed, pausedMs } = yield* this.#prepare(input);
     this.#sizeLimit.note(txs.length, now() - startedMs - pausedMs);
     this.#dropRefused(txs, executed);

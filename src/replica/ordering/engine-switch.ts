@@ -145,6 +145,10 @@ export class EngineSwitch implements Ordering {
     this.#embedded.onPeerDown(peer);
   }
 
+  get openBlock(): Ordering['openBlock'] {
+    return this.#embedded.openBlock;
+  }
+
   get precommittedHeight(): number {
     return this.#current?.precommittedHeight ?? 0;
   }

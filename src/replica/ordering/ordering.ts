@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import type { Application, ExecutedBlock } from '../../ports/application.ts';
+import type { Application, ExecutedBlock, ExecutedTx } from '../../ports/application.ts';
 import type { Sha256, VerifyEd25519 } from '../../ports/crypto.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import type { PeerNetwork } from '../../ports/network.ts';
@@ -19,6 +19,21 @@ export interface Fork {
 
 /** Why an engine signs nothing more: a fork, or a certified block that is invalid here. */
 export type Halt = Fork | { readonly code: 'STATE_DIVERGENCE'; readonly height: Height };
+
+/** The block of this height will have the transaction, with this leaf and result, also after a crash. */
+export type OnAdmitted = (height: number, executed: ExecutedTx) => void;
+
+/** How a sole validator decides changes before their block. */
+export interface EarlyDecisions {
+  /** Executes a change in the open block, and returns its hash. Undefined if it must go through the mempool. Only an admission is reported early. */
+  take(tx: Uint8Array, onAdmitted: OnAdmitted): Hash | undefined;
+  /** If so, every decided block is applied here, and the next change comes after all that are allowed. */
+  readonly isOpen: boolean;
+  /** The block that may have such changes, and is not applied yet; 0 if there is none. */
+  readonly height: number;
+  /** Somebody needs the records of the open block, if there is one. */
+  close(): void;
+}
 
 /** A consensus engine, as the rest of a node sees it. It decides the order of blocks, and hands each one to the `BlockApplier`. */
 export interface Ordering {
@@ -53,7 +68,8 @@ export interface Ordering {
   onPeerUp(peer: ValidatorId): void;
   onPeerDown(peer: ValidatorId): void;
 
-  /** The highest height at which this node has precommitted a block, also before a restart. It may be lower once that height is applied. */
+  readonly openBlock: EarlyDecisions;
+  /** The highest height at which this node has precommitted a block or answered from it, also before a restart. It may be lower once that height is applied. */
   readonly precommittedHeight: number;
   /** Whether this node signs nothing at its next height. */
   readonly isFenced: boolean;
@@ -75,7 +91,7 @@ export interface OrderingContext {
   readonly sign: (message: Uint8Array) => Uint8Array;
   readonly verify: VerifyEd25519;
   readonly sha256: Sha256;
-  readonly app: Application & Pick<LedgerReader, 'validatorsAt'>;
+  readonly app: Application & Pick<LedgerReader, 'validatorsAt'> & Partial<Pick<LedgerReader, 'epoch'>>;
   readonly applier: BlockApplier;
   readonly mempool: Mempool;
   readonly network: PeerNetwork;

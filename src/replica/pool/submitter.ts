@@ -1,6 +1,6 @@
 import type { ErrorCode } from '../../errors/registry.ts';
 import { isChainError } from '../../errors/chain-error.ts';
-import type { ExecutedBlock } from '../../ports/application.ts';
+import type { ExecutedBlock, ExecutedTx } from '../../ports/application.ts';
 import type { Hash } from '../../types/brand.ts';
 import type { TxResult } from '../../types/transaction.ts';
 import type { TransactionGossip } from './transaction-gossip.ts';
@@ -31,17 +31,22 @@ interface Waiter {
   readonly timer: NodeJS.Timeout;
 }
 
+/** Executes a change in the open block of a sole validator, and returns its hash; undefined if it must go through the mempool. */
+type TakeEarly = (tx: Uint8Array, onAdmitted: (height: number, executed: ExecutedTx) => void) => Hash | undefined;
+
 /** Maximum number of waiting requests in one node; more are refused and must try again later. */
 const waitersMax = 20_000;
 
-/** Submits transactions and reports the decision of the quorum. It reports an outcome only after the block is decided and durable here. */
+/** Submits transactions and reports the decision of the quorum. It reports an outcome only when it is final and durable here. */
 export class Submitter {
   readonly #gossip: Pick<TransactionGossip, 'submit'>;
   readonly #now: () => number;
+  readonly #takeEarly: TakeEarly | undefined;
   readonly #waiters = new Map<Hash, Set<Waiter>>();
   #count = 0;
 
-  constructor(gossip: Pick<TransactionGossip, 'submit'>, now: () => number) {
+  constructor(gossip: Pick<TransactionGossip, 'submit'>, now: () => number, takeEarly?: TakeEarly) {
+    this.#takeEarly = takeEarly;
     this.#gossip = gossip;
     this.#now = now;
   }
@@ -61,6 +66,8 @@ export class Submitter {
     onIncluded: () => void = () => undefined,
   ): Promise<SubmitOutcome> {
     if (this.#count >= waitersMax) return { kind: 'overloaded', code: 'MEMPOOL_FULL' };
+    const taken = waitFor === 'decision' ? this.#takeEarly?.(bytes, this.#executed.bind(this)) : undefined;
+    if (taken !== undefined) return this.#wait(taken, deadlineMs, waitFor, onIncluded);
     try {
       const check = this.#gossip.submit(bytes);
       if (!check.ok) return { kind: 'rejected', code: check.code, message: check.message };
@@ -74,10 +81,13 @@ export class Submitter {
   /** A block is decided and durable: reports the results of its transactions and the decisions of completed pairs. */
   onCommitted(executed: ExecutedBlock): void {
     const height = executed.block.header.height;
-    for (const { hash, leaf, result } of executed.txs)
-      this.#notify(hash, { kind: 'committed', tx: hash, height, leaf, result }, result.decision !== 'WAITING');
+    for (const tx of executed.txs) this.#executed(height, tx);
     for (const { tx, leaf, result } of executed.decisions)
       this.#notify(tx, { kind: 'committed', tx, height, leaf, result }, true);
+  }
+
+  #executed(height: number, { hash, leaf, result }: ExecutedTx): void {
+    this.#notify(hash, { kind: 'committed', tx: hash, height, leaf, result }, result.decision !== 'WAITING');
   }
 
   /** Whether somebody would take receipts as the answer. */

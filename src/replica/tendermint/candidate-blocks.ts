@@ -55,13 +55,14 @@ export class CandidateBlocks {
     const steps = this.#builder.buildInSteps(lastCertificate);
     while (isWanted() && this.#deps.app.info().height + 1 === height) {
       const next = steps.next();
-      if (next.done === true) return next.value.txs.length > 0 || allowEmpty ? this.#offer(next.value) : null;
+      if (next.done === true) return next.value.txs.length > 0 || allowEmpty ? this.offer(next.value) : null;
       yield;
     }
     return null;
   }
 
-  #offer(executed: ExecutedBlock): Built {
+  /** Offers a block of this node to peers. */
+  offer(executed: ExecutedBlock): Built {
     const { blockId, block } = executed;
     this.#executed.set(blockId, executed);
     this.#deps.exchange.put(blockId, block);

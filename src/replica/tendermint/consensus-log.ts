@@ -3,10 +3,12 @@ import { BLOCK_BYTES_CAP } from '../../schema/limits.ts';
 import type { SignedTriple, WriteAheadLog } from '../../ports/log-file.ts';
 import type { openWal, NodeDatabase } from '../../db/index.ts';
 import { walCreatedKey } from '../signing/signing-fence.ts';
+import { decodeOpenBlockRecord, isOpenBlockRecord, type OpenBlockRecord } from './open-block-record.ts';
 
 export interface ConsensusLog {
   readonly wal: WriteAheadLog;
   readonly records: readonly LoggedRecord[];
+  readonly openBlocks: readonly OpenBlockRecord[];
   readonly position: SignedTriple | null;
   /** Why this node must not sign; empty if it may. */
   readonly fenceReason: string;
@@ -26,7 +28,9 @@ export async function openConsensusLog(
   if (!isKnown) await store.local.put(walCreatedKey, new Uint8Array([1]));
   const { condition, detail, triple: position } = replay;
   if (condition === 'damaged' || condition === 'missing')
-    return { wal, records: [], position, fenceReason: `consensus log ${condition}: ${detail}` };
-  const records = replay.records.map((bytes) => decodeWalRecord(bytes, BLOCK_BYTES_CAP));
-  return { wal, records, position, fenceReason: '' };
+    return { wal, records: [], openBlocks: [], position, fenceReason: `consensus log ${condition}: ${detail}` };
+  const ofCore = replay.records.filter((bytes) => !isOpenBlockRecord(bytes));
+  const records = ofCore.map((bytes) => decodeWalRecord(bytes, BLOCK_BYTES_CAP));
+  const openBlocks = replay.records.filter(isOpenBlockRecord).map(decodeOpenBlockRecord);
+  return { wal, records, openBlocks, position, fenceReason: '' };
 }

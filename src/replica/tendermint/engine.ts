@@ -11,18 +11,17 @@ import {
   type HaltReason,
 } from '../../consensus/index.ts';
 import { faultyMax } from '../../math/quorum.ts';
-import { finish } from '../../math/steps.ts';
 import type { ExecutedBlock } from '../../ports/application.ts';
-import { inBackground } from '../../time-slicer.ts';
 import type { Hash, Height, ValidatorId } from '../../types/brand.ts';
 import type { Block, Certificate, Validator } from '../../types/chain.ts';
 import type { ConsensusMessage } from '../../types/consensus.ts';
 import type { Ordering } from '../ordering/ordering.ts';
-import { DelayedBuild } from '../pool/delayed-build.ts';
 import { AfterDurable } from './after-durable.ts';
 import { CandidateBlocks } from './candidate-blocks.ts';
 import type { ConsensusLog } from './consensus-log.ts';
 import { Inbox, messageKind, type InboxDeps } from './inbox.ts';
+import { OpenBlock } from './open-block.ts';
+import { OwnProposals } from './own-proposals.ts';
 import { recoverBlocks } from './recovery.ts';
 import { Timers } from './timers.ts';
 
@@ -34,10 +33,6 @@ const tickMs = 1_000;
  * transaction with its syncs for each block would cost more than the block itself.
  */
 const storeLingerMs = 100;
-/** A smaller block is built in less time than an admission takes. */
-const backgroundTxsMin = 8;
-/** After this share of the proposal timeout, the rest of a block is built at once. */
-const backgroundShare = 0.2;
 
 export interface EngineDeps extends InboxDeps {
   readonly consensusLog: ConsensusLog;
@@ -49,6 +44,7 @@ export interface EngineDeps extends InboxDeps {
  * client.
  */
 export class Engine implements Ordering {
+  readonly openBlock: OpenBlock;
   readonly #deps: EngineDeps;
   readonly #queue: EventWithoutClock[] = [];
   #running = false;
@@ -61,15 +57,16 @@ export class Engine implements Ordering {
   /** The validator set of the height that the core runs; its indices refer to this set. The ledger may be a height ahead. */
   #set: readonly Validator[];
   #ticker: NodeJS.Timeout | undefined;
-  readonly #delayedBuild: DelayedBuild;
-  /** Calls of `transactionsAvailable`. */
-  #announcements = 0;
+  readonly #proposals: OwnProposals;
 
   constructor(deps: EngineDeps) {
     this.#deps = deps;
     this.#candidates = new CandidateBlocks(deps);
     this.#inbox = new Inbox(deps, this.#feed.bind(this), this.#indexOf.bind(this));
-    this.#delayedBuild = new DelayedBuild(deps.mempool, () => this.#candidates.txsMax);
+    const announce = (): void => this.transactionsAvailable();
+    this.openBlock = new OpenBlock(deps, announce);
+    const parts = { candidates: this.#candidates, openBlock: this.openBlock };
+    this.#proposals = new OwnProposals({ ...deps, ...parts, feed: this.#feed.bind(this), announce });
     this.#set = deps.app.info().validators;
     for (const { id } of this.#set) if (id !== deps.self) this.#down.add(id);
   }
@@ -96,7 +93,8 @@ export class Engine implements Ordering {
   stop(): void {
     this.#stopped = true;
     clearInterval(this.#ticker);
-    this.#delayedBuild.stop();
+    this.openBlock.stop();
+    this.#proposals.stop();
     this.#timers.stop();
     this.#deps.exchange.stop();
   }
@@ -123,7 +121,8 @@ export class Engine implements Ordering {
     // A precommit for a block is always written with a lock, and a lock lasts until its height ends.
     const { current, replay } = this.#deps.state;
     const logged = replay.findLast((record) => record.kind === 'lock')?.height ?? 0;
-    return Math.max(logged, current === null || current.lockedBlock === null ? 0 : current.config.height);
+    const locked = current === null || current.lockedBlock === null ? 0 : current.config.height;
+    return Math.max(logged, locked, this.openBlock.height);
   }
 
   get footprint(): Ordering['footprint'] {
@@ -144,17 +143,16 @@ export class Engine implements Ordering {
   }
 
   transactionsAvailable(): void {
-    this.#announcements += 1;
     if (this.#hasWork()) this.#feed({ type: 'txs-available' });
-    this.#delayedBuild.transactionsAvailable();
+    this.#proposals.transactionsAvailable();
   }
 
-  /** Whether the mempool needs a block now. If it needs one later, the height starts then. */
+  /** Whether a block is needed now. If the mempool needs one later, the height starts then. */
   #hasWork(): boolean {
     const inMs = this.#deps.mempool.neededInMs;
     if (inMs === 0 || inMs === Infinity) this.#timers.cancel('batch-delay');
     else this.#timers.set('batch-delay', Math.ceil(inMs), () => this.transactionsAvailable());
-    return inMs === 0;
+    return inMs === 0 || this.openBlock.isDue;
   }
 
   onPeerUp(peer: ValidatorId): void {
@@ -189,10 +187,11 @@ export class Engine implements Ordering {
     return this.#inbox.showsFork(block);
   }
 
-  blockApplied({ block, txs }: ExecutedBlock): void {
-    this.#deps.exchange.forgetThrough(block.header.height);
+  blockApplied(executed: ExecutedBlock): void {
+    this.#deps.exchange.forgetThrough(executed.block.header.height);
     this.#candidates.clear();
-    this.#delayedBuild.decided(txs.length, this.#deps.now());
+    this.openBlock.blockApplied(executed);
+    this.#proposals.decided(executed.txs.length);
   }
 
   blockStored(height: number): void {
@@ -255,7 +254,7 @@ export class Engine implements Ordering {
       case 'cancel-timer':
         return this.#timers.cancel(`${effect.height}/${effect.round}/${effect.kind}`);
       case 'build-block':
-        return this.#delayedBuild.hold(() => this.#build(effect));
+        return this.#proposals.request(effect);
       case 'validate-block': {
         const proposer = this.#set[effect.proposer]?.id;
         return this.#validate(effect.height, effect.blockId, proposer === undefined ? [] : [proposer]);
@@ -276,25 +275,6 @@ export class Engine implements Ordering {
       case 'halt':
         return this.#halt(effect.reason);
     }
-  }
-
-  /** While nobody waits for the block, the webhook answers between its transactions. The core ignores a block whose round is over. */
-  #build({ height, round, allowEmpty }: Extract<Effect, { type: 'build-block' }>): void {
-    const { app, applier, mempool, now, fatal } = this.#deps;
-    const steps = this.#candidates.build(height, applier.lastCertificate, allowEmpty, () => !this.#stopped);
-    if (mempool.isAwaited || mempool.size < backgroundTxsMin)
-      return this.#feed({ type: 'block-built', height, round, built: finish(steps) });
-    // The block has its time already, and must still be timely when it arrives.
-    const { timeoutProposeMs, messageDelayMs } = app.info().params;
-    const untilMs = now() + Math.min(timeoutProposeMs, messageDelayMs) * backgroundShare;
-    const announcements = this.#announcements;
-    inBackground(steps, () => !mempool.isAwaited && now() < untilMs)
-      .then((built) => {
-        this.#feed({ type: 'block-built', height, round, built });
-        // Without a block, the core takes the mempool to be empty, and so forgets what came during the pauses.
-        if (built === null && !this.#stopped && this.#announcements > announcements) this.transactionsAvailable();
-      })
-      .catch(fatal);
   }
 
   /** After a fork, sends both certificates to all peers, so that each learns of the other one. */

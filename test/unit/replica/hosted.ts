@@ -4,7 +4,8 @@ import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { LoadedGenesis } from '../../../src/ledger/index.ts';
 import type { Mesh, MeshOptions } from '../../../src/net/index.ts';
 import { ConsensusHost } from '../../../src/replica/host.ts';
-import { realWorld, type HostOptions } from '../../../src/replica/host-options.ts';
+import { realWorld, type HostOptions, type HostWorld } from '../../../src/replica/host-options.ts';
+import type { Signer } from '../../../src/ports/crypto.ts';
 import type { PeerHandlers } from '../../../src/ports/network.ts';
 import { openDatabase } from '../../../src/db/index.ts';
 import type { ValidatorId } from '../../../src/types/brand.ts';
@@ -19,13 +20,15 @@ interface Options {
   readonly chain?: TestChain;
   readonly engine?: EngineSettings;
   readonly connected?: readonly ValidatorId[];
+  readonly vote?: Signer;
+  readonly world?: Partial<HostWorld>;
 }
 
 /** One of four nodes on a disk of this machine; the test plays its peers, which answer its requests with `request`. */
 export async function hosted(
   dir = temporaryFolder(),
   request = nobody,
-  { chain = alone(), engine, connected = [] }: Options = {},
+  { chain = alone(), engine, connected = [], vote = signerOf('alpha vote'), world }: Options = {},
 ) {
   const genesis = { genesis: chain.genesis, hash: chain.app.genesisHash } as LoadedGenesis;
   const dropped: string[] = [];
@@ -57,7 +60,7 @@ export async function hosted(
     genesis,
     self: validatorOf('alpha'),
     identity: {
-      vote: signerOf('alpha vote'),
+      vote,
       voteSeed: new Uint8Array(32),
       checkpoint: { of: () => undefined },
       peer: { key: '', cert: '' },
@@ -70,7 +73,12 @@ export async function hosted(
     serve: async () => new Uint8Array(),
     fatal,
     // A node with existing data: an empty one takes part only when it knows the height of the others.
-    world: { ...realWorld, createMesh, openDatabase: (path, options) => openDatabase(path, { chain: options.chain }) },
+    world: {
+      ...realWorld,
+      createMesh,
+      openDatabase: (path, options) => openDatabase(path, { chain: options.chain }),
+      ...world,
+    },
   });
   let stopped: Promise<void> | undefined;
   const stop = (): Promise<void> => (stopped ??= host.stop());

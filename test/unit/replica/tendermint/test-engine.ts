@@ -63,7 +63,7 @@ export function testEngine(options: Options) {
     mempool,
     network,
     state,
-    consensusLog: { wal, records: [], position: null, fenceReason: '' },
+    consensusLog: { wal, records: [], openBlocks: [], position: null, fenceReason: '' },
     exchange: new BlockExchange({ network, mempool, sha256, height, lastBlock: () => undefined, warn: ignore }),
     decided: () => undefined,
     isFencedAt: () => false,
