@@ -13,7 +13,7 @@ const GITOPS_ACCOUNTS = [
   'system:serviceaccount:flux-system:kustomize-controller',
 ];
 
-export const lastApplied: Step = ({ review: { change }, deadlineMs }, { ledger }) => {
+export const lastApplied: Step = async ({ review: { change }, deadlineMs }, { ledger }) => {
   if (change?.lastApplied === undefined || change.dryRun) return undefined;
   const { kind, forgotten } = change.lastApplied;
   const isAlone = change.empty || change.attestation.attributes.subresource !== '';
@@ -22,6 +22,8 @@ export const lastApplied: Step = ({ review: { change }, deadlineMs }, { ledger }
   const evaluation = ledger.evaluate(write);
   if (evaluation.kind === 'unmatched') return undefined;
   if (kind === 'malformed') throw new ChainError('WEBHOOK_LAST_APPLIED_MALFORMED', {});
+  // The write that has just applied the approval, and so made its user a deployer, may not be in the log here yet.
+  if (isAlone) await ledger.readBarrier((deadlineMs - Date.now()) / 2);
   const isTrusted = evaluation.kind === 'emergency' || ledger.isDeployer(write.attributes) || isGitOps(change);
   if (!isAlone) return isTrusted ? undefined : checkForgetting(change, ledger, deadlineMs);
   if (!isTrusted) throw new ChainError('WEBHOOK_LAST_APPLIED_ALONE', {});
