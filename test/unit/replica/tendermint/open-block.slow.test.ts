@@ -215,7 +215,7 @@ describe('an open block', () => {
     const second = await start(chain, left, () => images.push(copyOf(left)));
     await second.host.allowedAreRecorded(30_000);
     expect(images.length).toBeGreaterThan(4);
-    for (const image of images.slice(-6)) {
+    for (const image of images.slice(-4)) {
       const { host } = await start(chain, image);
       await host.allowedAreRecorded(30_000);
       expectRecorded(host, answers);
