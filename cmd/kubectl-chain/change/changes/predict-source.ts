@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs';
 import { isToolHook } from '../../../../src/change/index.ts';
 import { jsonEqual, textAt } from '../../../../src/change/json.ts';
+import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Session } from '../../core/chain/session.ts';
 import {
@@ -83,7 +84,11 @@ export async function predictionOf(
   const namespace = options.namespace ?? session.context.namespace;
   if (!kube.readsOnce) kube.readOnce();
   await checkObjects(session, kube, namespace, source);
-  const applied = await methodOf(session, kube, namespace, source, options);
+  const [applied] = await Promise.all([
+    methodOf(session, kube, namespace, source, options),
+    // If this fails, it is asked again below. That would be a second login.
+    session.context.hasCredentialPlugin ? undefined : kube.whoAmI().catch(orUndefined),
+  ]);
   const { appliedBy } = applied;
   const release = helmReleaseOf(appliedBy, namespace);
   if (release !== undefined && options.appliedBy !== undefined)

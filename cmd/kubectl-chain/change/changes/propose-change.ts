@@ -1,10 +1,9 @@
-import { orUndefined } from '../../../../src/errors/or-undefined.ts';
-import { readContextAhead } from '../../../../src/review/context/read-ahead.ts';
-import { reviewKeys } from '../../core/chain/read-plan.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { identityOf } from '../../core/chain/identity.ts';
 import { sessionInCluster, withClusterContext, withSession, type Session } from '../../core/chain/session.ts';
+import { readContextAhead } from '../../../../src/review/context/read-ahead.ts';
+import { reviewKeys } from '../../core/chain/read-plan.ts';
 import { proposerOf } from './change-counter.ts';
 import { checkApplyFlags, proposeSource, type Source } from './author-apply/propose-and-apply.ts';
 import { kubercDefaults } from './kuberc-defaults.ts';
@@ -106,12 +105,7 @@ async function readSource(
   const namespace = options.namespace ?? session.context.namespace;
   // Helm always applies a whole release, and deletes what is missing.
   const selector = helmReleaseOf(options.appliedBy, namespace) === undefined ? options.selector : undefined;
-  // An error in the files comes first, and before any login. `predictionOf` asks for the user again if this fails.
-  const [source] = await Promise.all([
-    kube.read(options, stdin, selector),
-    session.context.hasCredentialPlugin ? undefined : kube.whoAmI().catch(orUndefined),
-    readContextAhead(session.reader),
-  ]);
+  const [source] = await Promise.all([kube.read(options, stdin, selector), readContextAhead(session.reader)]);
   const again = options.renderedAgain === undefined ? source : await objectsOfFile(kube, options.renderedAgain);
   const previous = options.previous === undefined ? undefined : await objectsOfFile(kube, options.previous);
   const chart = async (release: HelmRelease): Promise<Chart> => {
