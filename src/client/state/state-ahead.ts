@@ -1,4 +1,5 @@
 import { isChainError } from '../../errors/chain-error.ts';
+import { orUndefined } from '../../errors/or-undefined.ts';
 import type { EndpointPool } from '../endpoint-pool.ts';
 import type { Heads } from '../heads.ts';
 import { statePath, stateValues, type StateValues } from '../state-values.ts';
@@ -42,7 +43,7 @@ export class StateAhead {
         return undefined;
       }
     };
-    // The node may have made a block between the two answers.
-    return (await read(asked)) ?? read(this.#pool.get(endpoint, statePath(this.#keys)));
+    // The node may have made a block between the two answers, or closed only one of the connections.
+    return (await read(asked).catch(orUndefined)) ?? read(this.#pool.get(endpoint, statePath(this.#keys)));
   }
 }
