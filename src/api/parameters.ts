@@ -1,5 +1,6 @@
 import { ChainError } from '../errors/chain-error.ts';
 import type { RecordFilter, RecordQuery } from '../ports/api-backend.ts';
+import { RECORD_FILTERS } from '../schema/audit-keys.ts';
 
 export type Query = Readonly<Record<string, string | string[] | undefined>>;
 
@@ -8,8 +9,7 @@ const limitMax = 500;
 const indexesMax = 500;
 /** One object of up to three megabytes, which is parsed and hashed, counts as this many items. */
 export const objectItems = 100;
-const filters = ['object', 'namespace', 'actor', 'decision', 'operation', 'proposal', 'kind'] as const;
-const recordParameters = new Set<string>([...filters, 'since', 'until', 'before', 'limit', 'blocks', 'shared']);
+const recordParameters = new Set<string>([...RECORD_FILTERS, 'since', 'until', 'before', 'limit', 'blocks', 'shared']);
 
 function bad(name: string, problem: string): ChainError {
   return new ChainError('API_BAD_PARAMETER', { name, problem });
@@ -85,7 +85,7 @@ export function itemsAsked(route: string, query: Query): number {
 export function recordQuery(query: Query): RecordQuery {
   for (const name of Object.keys(query))
     if (!recordParameters.has(name)) throw bad(name.slice(0, 40), 'unknown parameter');
-  const given = filters.flatMap((by) => {
+  const given = RECORD_FILTERS.flatMap((by) => {
     const key = single(query, by);
     return key === undefined ? [] : [{ by, key }];
   });

@@ -4,18 +4,17 @@
 
 import { ChainError } from '../errors/chain-error.ts';
 import { auditEntries, previousLeaf } from '../ledger/audit-index.ts';
+import { RECORD_FILTERS } from '../schema/audit-keys.ts';
 import type { VerifiedRecord } from './answer.ts';
 
-export type ChainedBy = 'object' | 'namespace';
+export type ChainedBy = 'object' | 'namespace' | 'topic';
 export type RecordQuery = Readonly<Record<string, string>>;
-
-const filters = ['object', 'namespace', 'actor', 'decision', 'operation', 'proposal', 'kind'];
 
 /** Throws CLIENT_FOREIGN_RECORD if a record does not match the requested filter. */
 export function checkMatchesQuery(record: VerifiedRecord, query: RecordQuery): void {
   const { index, leaf, transaction } = record;
   const entries = auditEntries(index, transaction.payload, leaf.result, 0);
-  for (const by of filters) {
+  for (const by of RECORD_FILTERS) {
     const key = query[by];
     if (key !== undefined && !entries.some(([entryBy, entryKey]) => entryBy === by && entryKey === key)) {
       throw new ChainError('CLIENT_FOREIGN_RECORD', { list: `${by}=${key}`.slice(0, 200), index });
@@ -24,7 +23,7 @@ export function checkMatchesQuery(record: VerifiedRecord, query: RecordQuery): v
 }
 
 /**
- * Follows the records of one object or namespace, from the newest back to the first. The state points to the newest
+ * Follows the records of one object, namespace or topic, from the newest back to the first. The state points to the newest
  * record, and each record points to the previous one, so a missing, added or moved record breaks a link.
  */
 export class ChainWalk {

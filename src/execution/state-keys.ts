@@ -1,6 +1,7 @@
 import type { Hash, StateKey, OrgId, ClusterId } from '../types/brand.ts';
 import type { Sha256 } from '../ports/crypto.ts';
 import { stateKey } from '../ledger/state/state-key.ts';
+import type { Topic } from '../ledger/topics.ts';
 import type { ChainParams, ConfigPolicy, Validator, Organisation, ClusterRecord, UserBinding } from '../types/chain.ts';
 import type { ExpiringByHeight, Expiring } from './documents.ts';
 import type { Policy } from '../governance/policy.ts';
@@ -15,7 +16,19 @@ export const KEY = {
   policies: 'list/policies' as StateKey<readonly string[]>,
   clusters: 'list/clusters' as StateKey<readonly ClusterId[]>,
   due: 'due/list' as StateKey<{ readonly due: readonly Due[] }>,
+  topics: 'topics' as StateKey<TopicsStart>,
 } as const;
+
+/** The newest record of a topic. */
+export const topicKey = (topic: Topic) => `topic/${topic}` as StateKey<{ readonly leaf: number }>;
+
+/** `general`: not about the objects of one cluster. `troubled`: somebody voted against it, or it missed its effect. */
+export type ProposalList = 'general' | 'troubled';
+/** One document of a list covers so many ids, which bounds its size. */
+export const PROPOSALS_PER_LIST = 1_024;
+/** The part of the list that would have this id; ascending. */
+export const proposalListKey = (list: ProposalList, id: number) =>
+  `proposals/${list}/${Math.floor(id / PROPOSALS_PER_LIST)}` as StateKey<readonly number[]>;
 
 /** Keys that leave the state at the start of this block. */
 export const heightExpiryKey = (height: number) =>
@@ -48,6 +61,12 @@ export interface Meta {
   /** Id of the last proposal. */
   readonly proposals: number;
   readonly appVersion: number;
+}
+
+/** Where the links of topics and the lists of proposals begin. */
+interface TopicsStart {
+  readonly fromLeaf: number;
+  readonly fromProposal: number;
 }
 
 /** A transition that only depends on time. `id` names it: `<proposal>/<what>[/<change>]`. */

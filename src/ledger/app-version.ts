@@ -22,7 +22,7 @@ import { domainHashHex } from './domain-hash.ts';
  *      a policy can require a reason; planned brakes
  *  12  a deletion's grace period is part of it; a proposer keeps Helm's Secrets only until the rollback deadline; a Pod's passwords are hidden;
  *      a vote can keep the values of ungoverned writes; observers look for deleted objects; a committee, and teams that own namespaces; weekly brakes;
- *      a refusal replaces its user's earlier ones for the same object
+ *      a refusal replaces its user's earlier ones for the same object; links between the records of a topic
  */
 export const APP_VERSION_NEWEST = 12;
 

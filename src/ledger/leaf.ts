@@ -53,10 +53,11 @@ const leafSchema: z.ZodType<Leaf> = z.strictObject({
   height: positive,
   index: count,
   result: txResultSchema,
-  prev: z.union([
-    z.strictObject(prev),
-    z.strictObject({ ...prev, entries: z.array(z.strictObject(prev)).min(1).max(SPOOL_ENTRIES_MAX) }),
-  ]),
+  prev: z.strictObject({
+    ...prev,
+    entries: z.exactOptional(z.array(z.strictObject(prev)).min(1).max(SPOOL_ENTRIES_MAX)),
+    topic: z.exactOptional(count.nullable()),
+  }),
   tx: z.strictObject({
     payload: base64(TX_BYTES_MAX),
     payloadType: z.string().max(255),

@@ -128,6 +128,9 @@ function keyOf(filter: Extract<RecordFilter, { key: string }>): string {
     case 'decision':
     case 'operation':
     case 'kind':
+    case 'topic':
+    case 'admitted':
+    case 'word':
       return key;
   }
 }

@@ -154,7 +154,17 @@ export interface StoreStatus {
 
 export type RecordFilter =
   | {
-      readonly by: 'object' | 'namespace' | 'actor' | 'decision' | 'operation' | 'proposal' | 'kind';
+      readonly by:
+        | 'object'
+        | 'namespace'
+        | 'actor'
+        | 'decision'
+        | 'operation'
+        | 'proposal'
+        | 'kind'
+        | 'topic'
+        | 'admitted'
+        | 'word';
       readonly key: string;
     }
   | { readonly by: 'all' };

@@ -1,22 +1,36 @@
 import type { ChangeAttributes } from '../types/change.ts';
 
 /**
- * Each node has its own audit indexes; they are not part of the state, because every leaf found through them has its own proof. The database keeps the
- * leaves of a key newest first. The keys of `time` are ordered: block times in milliseconds, with 16 digits.
+ * The indexes that a client can ask for. Each node has its own; they are not part of the state, because every leaf found through them has its own
+ * proof. The database keeps the leaves of a key newest first.
  */
-const AUDIT_INDEXES = [
+export const RECORD_FILTERS = [
   'object',
   'namespace',
   'actor',
-  'operation',
   'decision',
+  'operation',
   'proposal',
   'kind',
-  'time',
-  'observation',
+  // An earlier release may have stored the blocks before `KEY.topics`, so these three are complete only from there on.
+  'topic',
+  // An unusual admission: `warned`, or the kind of its basis.
+  'admitted',
+  'word',
 ] as const;
 
-export type AuditIndex = (typeof AUDIT_INDEXES)[number];
+/** The keys of `time` are ordered: block times in milliseconds, with 16 digits. */
+export type AuditIndex = (typeof RECORD_FILTERS)[number] | 'time' | 'observation';
+
+/** A letter or digit that continues a word. These scripts put no space around a ticket, so their letters do not. */
+export const IN_WORD = String.raw`[[\p{L}\p{N}\p{M}]--[\p{scx=Han}\p{scx=Hiragana}\p{scx=Katakana}\p{scx=Hangul}\p{scx=Thai}]]`;
+const WORD = new RegExp(`${IN_WORD}+`, 'gv');
+
+/** The keys of these texts in the index `word`. Both changes of case are needed to give one key to ß and ẞ, and to σ and ς. */
+export function wordsOf(...texts: readonly string[]): readonly string[] {
+  const words = texts.join(' ').normalize('NFKC').match(WORD) ?? [];
+  return [...new Set(words.map((word) => word.toLowerCase().toUpperCase()))];
+}
 
 type ObjectName = Pick<ChangeAttributes, 'cluster' | 'group' | 'resource' | 'namespace' | 'name'>;
 

@@ -6,6 +6,7 @@
 // never on a clock or on chance.
 
 import type { Hash, LeafIndex } from '../types/brand.ts';
+import { SINCE_VERSION } from '../types/rules.ts';
 import type { Validator } from '../types/chain.ts';
 import type { ExecutedTx } from '../ports/application.ts';
 import type { DecodedTransaction } from '../ledger/transaction.ts';
@@ -19,6 +20,7 @@ import { endEpoch } from '../modules/receipts/end-epoch.ts';
 import { beginEpochs } from '../modules/receipts/epoch.ts';
 import { attempt, type Chain, type Execution, type LastBlockFacts } from '../execution/execution.ts';
 import { executeTx } from './execute-tx.ts';
+import { beginTopics, listUnusualProposals, withTopicLink } from './topics.ts';
 import { dropExpired, storeExpiring } from '../execution/expiry.ts';
 import { KEY } from '../execution/state-keys.ts';
 import { recordLastBlock } from '../modules/committee/validators/validator-sets.ts';
@@ -86,6 +88,7 @@ export interface RunningBlock {
 
 /** Runs a block. It first does the work that depends only on time, such as ending overdue proposals. */
 export function runBlock(x: Execution, facts: BlockFacts): RunningBlock {
+  beginTopics(x);
   recordLastBlock(x, facts.last);
   beginEpochs(x);
   dropExpired(x);
@@ -106,14 +109,16 @@ export function runBlock(x: Execution, facts: BlockFacts): RunningBlock {
       let result: ExecutedTx['result'];
       try {
         [bytes, result] = attempt(x, () => {
-          const outcome = executeTx(x, tx, leaf);
+          const outcome = withTopicLink(x, tx.payload, leaf, executeTx(x, tx, leaf));
           return [leafBytes({ height, index: leaf, ...outcome }, tx.bytes), outcome.result] as const;
         });
       } catch (error) {
         onDropped(error);
         return undefined;
       }
-      indexes.push(...auditEntries(leaf, tx.payload, result, timeMs));
+      // The list of a topic must end with its first link, so it has no record of earlier rules.
+      for (const entry of auditEntries(leaf, tx.payload, result, timeMs))
+        if (entry[0] !== 'topic' || appVersion >= SINCE_VERSION.topics) indexes.push(entry);
       const executed = { hash: tx.hash, leaf, result };
       taken.push(tx.bytes);
       leaves.push(bytes);
@@ -122,6 +127,7 @@ export function runBlock(x: Execution, facts: BlockFacts): RunningBlock {
     },
     end() {
       endEpoch(x);
+      listUnusualProposals(x);
       storeExpiring(x);
       x.docs.put(KEY.meta, { ...metaOf(x.docs), height, timeMs, appVersion });
       return { taken, hashes: txs.map(({ hash }) => hash), leaves, txs, indexes, execution: x };

@@ -18,7 +18,11 @@ export interface Leaf {
    * A transaction about many objects has one for each entry, in `entries`. If the previous record is an earlier entry of the same transaction, it
    * names this leaf itself.
    */
-  readonly prev: Prev & { readonly entries?: readonly Prev[] };
+  readonly prev: Prev & {
+    readonly entries?: readonly Prev[];
+    /** Only in a record that has a topic: see `src/ledger/topics.ts`. From app version 12 on. */
+    readonly topic?: number | null;
+  };
   readonly tx: {
     readonly payload: string;
     readonly payloadType: string;

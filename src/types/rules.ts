@@ -144,6 +144,8 @@ export const SINCE_VERSION = {
   weeklyBrakes: 12,
   /** A refusal replaces its user's earlier ones for that object. A full queue costs the user who fills it, and stops no vote on the configuration. */
   loopingControllers: 12,
+  /** Rare records link to the previous one of their topic, and the state lists unusual proposals. */
+  topics: 12,
 } as const;
 
 /** The rules of the last release. A chain with older rules can only be read, exported, verified, backed up and voted to newer ones. */

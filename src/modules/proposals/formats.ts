@@ -22,6 +22,7 @@ import {
   TITLE_MAX,
   USER_MAX,
 } from '../../schema/limits.ts';
+import { wordsOf } from '../../schema/audit-keys.ts';
 import { ofMember, ofNode } from '../../schema/payload-base.ts';
 import { resultPartsSchema } from '../../schema/change.ts';
 import { grantListSchema } from '../../schema/grant.ts';
@@ -175,21 +176,25 @@ const comment: z.ZodType<CommentPayload> = z.strictObject({
   text: text(COMMENT_MAX).min(1),
 });
 
+const byWords = (...texts: readonly string[]) => wordsOf(...texts).map((word) => ['word', word] as const);
+
 export const transactions = {
   reviews: { schema: reviewPage, indexes: noIndexes },
   'body-held': { schema: bodyHeld, indexes: noIndexes },
-  claim: { schema: claim, indexes: noIndexes },
-  ballot: { schema: ballot, indexes: noIndexes },
-  comment: { schema: comment, indexes: noIndexes },
+  claim: { schema: claim, indexes: ({ reason = '' }) => byWords(reason) },
+  ballot: { schema: ballot, indexes: ({ reason }) => byWords(reason) },
+  comment: { schema: comment, indexes: (payload) => byWords(payload.text) },
   withdrawal: { schema: withdrawal, indexes: noIndexes },
 } satisfies Partial<TransactionFormats>;
 
 /** Not in the table above, because it contains the configuration changes of all modules. */
 export const proposalFormat = (configChange: z.ZodType<ConfigChange>): TransactionFormats['proposal'] => ({
   schema: proposal(configChange),
-  // A release opens one proposal for each cluster; its result names the first.
-  indexes: ({ release }, { proposal: first }) =>
-    first === null ? [] : (release?.also ?? []).map((_, i) => ['proposal', String(first + 1 + i)]),
+  indexes: ({ release, reason, source }, { proposal: first }) => [
+    // A release opens one proposal for each cluster; its result names the first.
+    ...(first === null ? [] : (release?.also ?? []).map((_, i) => ['proposal', String(first + 1 + i)] as const)),
+    ...byWords(reason, source?.url ?? ''),
+  ],
 });
 
 export const configChanges = {};

@@ -1,8 +1,7 @@
 import { proposalsOf } from '../../client/approvals/ratification.ts';
 import type { ChainReader } from '../../client/reader.ts';
-import { KEY } from '../../execution/state-keys.ts';
 import type { Proposal } from '../../modules/proposals/types.ts';
-import { readDocument } from '../chain/state-documents.ts';
+import { listedProposals } from './topics.ts';
 
 const PROPOSALS_PER_REQUEST = 100;
 const SEARCHED_AT_ONCE = 16;
@@ -11,8 +10,8 @@ const SEARCHED_AT_ONCE = 16;
 export class ProposalCache {
   readonly #reader: ChainReader;
   readonly #known = new Map<number, Proposal | undefined>();
-  /** The id after the newest one, at the first search. */
-  #end: number | undefined;
+  /** As of the first search. */
+  #general: Promise<readonly number[]> | undefined;
 
   constructor(reader: ChainReader) {
     this.#reader = reader;
@@ -47,18 +46,19 @@ export class ProposalCache {
     return ids.flatMap((id) => this.get(id) ?? []);
   }
 
-  /** Loads every proposal of the chain, and returns their ids, oldest first. */
-  async loadAll(): Promise<readonly number[]> {
-    const ids = Array.from({ length: (await this.#endId()) - 1 }, (_, i) => i + 1);
-    await this.load(ids);
-    return ids;
+  /** Loads every proposal about the configuration. */
+  async loadConfiguration(): Promise<void> {
+    await this.load(await this.#generalIds());
   }
 
-  async #endId(): Promise<number> {
-    return (this.#end ??= 1 + ((await readDocument(this.#reader, KEY.meta))?.proposals ?? 0));
+  #generalIds(): Promise<readonly number[]> {
+    return (this.#general ??= listedProposals(this.#reader, ['general']));
   }
 
-  /** A proposal that passes the test, and is known to have opened from `sinceMs` to `untilMs`. Ids grow with time, so a bisection finds where to begin. */
+  /**
+   * A proposal about the configuration that passes the test, and is known to have opened from `sinceMs` to `untilMs`. Ids grow with time, so a
+   * bisection finds where to begin.
+   */
   async find(
     sinceMs: number,
     test: (proposal: Proposal) => boolean,
@@ -66,17 +66,16 @@ export class ProposalCache {
   ): Promise<Proposal | undefined> {
     const known = this.known.find(test);
     if (known !== undefined) return known;
-    const end = await this.#endId();
-    let [low, high] = [1, end];
+    const ids = await this.#generalIds();
+    let [low, high] = [0, ids.length];
     while (high - low > SEARCHED_AT_ONCE) {
       const middle = Math.floor((low + high) / 2);
-      const [proposal] = await this.load([middle]);
+      const [proposal] = await this.load(ids.slice(middle, middle + 1));
       if (proposal !== undefined && proposal.openedMs < sinceMs) low = middle + 1;
       else high = middle;
     }
-    for (let from = low; from < end; from += SEARCHED_AT_ONCE) {
-      const ids = Array.from({ length: Math.min(SEARCHED_AT_ONCE, end - from) }, (_, i) => from + i);
-      const page = await this.load(ids);
+    for (let from = low; from < ids.length; from += SEARCHED_AT_ONCE) {
+      const page = await this.load(ids.slice(from, from + SEARCHED_AT_ONCE));
       const found = page.find(test);
       if (found !== undefined || page.some(({ openedMs }) => openedMs > untilMs)) return found;
     }

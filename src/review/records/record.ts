@@ -2,7 +2,7 @@ import { recordOf, type VerifiedRecord } from '../../client/answer.ts';
 import type { ChainReader } from '../../client/reader.ts';
 import { timeOf } from '../../client/time-text.ts';
 import { basisOfResult, isWarned } from '../../governance/basis.ts';
-import { actorOf, changesOf } from '../../ledger/audit-index.ts';
+import { actorOf, changesOf, proposalOf } from '../../ledger/audit-index.ts';
 import { observersNeeded } from '../../execution/active-config.ts';
 import { clusterKey, KEY } from '../../execution/state-keys.ts';
 import { AMENDED_KEY, amendmentKey } from '../../modules/amendments/state-keys.ts';
@@ -126,7 +126,7 @@ function describe(
     ...subjectOf(payload, { result, state, entry }),
     decision: result.decision,
     code: result.code,
-    proposal: result.proposal ?? ('proposal' in payload ? payload.proposal : null),
+    proposal: proposalOf(payload, result),
     ...(result.otherCompany && { otherCompany: result.otherCompany }),
     binding: result.binding ?? '',
     witnesses: witnessesOf(record, present).map((one) => ({ ...one, org: orgIn(state, one.org) })),

@@ -214,6 +214,10 @@ export const HOUSEKEEPING_OPERATIONS = operationsOf(true);
 /** Types of records that are not about an object of a cluster. */
 export const CHAIN_RESOURCES: ReadonlySet<string> = new Set(views.flatMap(({ resources }) => resources));
 
+/** The kinds of transaction whose records can have this operation, or be about this type of `CHAIN_RESOURCES`. */
+export const kindsWith = (field: 'operations' | 'resources', word: string): readonly string[] =>
+  Object.entries(TRANSACTION_VIEWS).flatMap(([kind, view]) => (view[field].includes(word) ? [kind] : []));
+
 export const isHousekeeping = ({ kind }: Payload): boolean => TRANSACTION_VIEWS[kind].isHousekeeping;
 
 export function subjectOf(payload: Payload, context: Context): Subject {

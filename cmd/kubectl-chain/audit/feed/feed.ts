@@ -1,3 +1,7 @@
+import type { ChainReader } from '../../../../src/client/reader.ts';
+import { LIVE_PROPOSALS_KEY } from '../../../../src/modules/proposals/state-keys.ts';
+import { readDocument } from '../../../../src/review/chain/state-documents.ts';
+import { listedProposals } from '../../../../src/review/records/topics.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { CertifiedHead } from '../../../../src/ledger/index.ts';
 import { notePeriod, periodOf } from '../history/period.ts';
@@ -129,7 +133,8 @@ async function positionAt(
     break;
   }
   const before = startMs === null ? undefined : await reader.blockAt(head, startMs - RETRY_MS - 1);
-  const decisions = await new Decisions(source).read(head.header.timeMs);
+  const unusual = before === undefined ? undefined : () => liveOrUnusual(reader);
+  const decisions = await new Decisions(source, unusual).read(head.header.timeMs);
   if (decisions.missing.size > 0)
     warn(
       terminal,
@@ -137,4 +142,11 @@ async function positionAt(
     );
   const narrator = new Narrator(chain.genesisHash.slice(0, 16), source, decisions, before?.header.timeMs ?? -1);
   return { source, decisions, narrator, next: before?.state.logSize ?? 0 };
+}
+
+/** The live ones are read first: one that ends in between is then in at least one of the two answers, if it matters. */
+async function liveOrUnusual(reader: ChainReader): Promise<readonly number[]> {
+  const live = (await readDocument(reader, LIVE_PROPOSALS_KEY)) ?? [];
+  const ids = new Set([...live, ...(await listedProposals(reader, ['general', 'troubled']))]);
+  return [...ids].toSorted((a, b) => a - b);
 }

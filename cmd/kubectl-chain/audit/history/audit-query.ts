@@ -6,6 +6,7 @@ import { auditKey } from '../../../../src/schema/audit-keys.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import { actorsOf, fullActorName, oneOf, operationOf, type Actor } from './audit-filters.ts';
+import { indexListsFor, type IndexList } from './index-lists.ts';
 import { notePeriod, periodOf } from './period.ts';
 import { auditTargetOf, type Named } from './audit-target.ts';
 import { clusterNameOf, type Session } from '../../core/chain/session.ts';
@@ -14,7 +15,7 @@ import { checkNamespace, withScope } from '../../../../src/review/cluster/resour
 import type { KeyOptions, ListOptions } from '../../core/output/options.ts';
 import type { PagerOptions } from '../../core/output/pager.ts';
 import { isTable } from '../../core/output/print.ts';
-import { decisions, RECORDED_AS } from '../../../../src/review/records/decisions.ts';
+import { decisions } from '../../../../src/review/records/decisions.ts';
 import { isBookkeeping, shownDecision, type RecordJson } from '../../../../src/review/records/record.ts';
 import { voteFilterOf, type VoteFilter, type VoteOptions } from './vote-filter.ts';
 
@@ -45,7 +46,7 @@ export interface Query {
     readonly latestKey: string;
   } | null;
   /** The lists of the node that together have all matching records. */
-  readonly api: readonly RecordQuery[];
+  readonly api: readonly IndexList[];
   readonly resource: ResourceType | null;
   readonly name: string | null;
   readonly namespace: string | null;
@@ -107,13 +108,13 @@ export async function queryOf(
   const isShortened =
     (name !== null || isLog) && isTable(options) && !options.all && !options.raw && !isFiltered(options);
   const hidesControlPlane = isShortened && resource === null && !options.findings && votes === undefined;
-  const bounds = {
-    ...(sinceMs === null ? {} : { since: String(sinceMs) }),
-    ...(untilMs === null ? {} : { until: String(untilMs) }),
+  const lists = async (): Promise<readonly IndexList[]> => {
+    if (chain !== null) return [];
+    const type = isOfChain ? given?.resource : undefined;
+    if (type === 'files') return [{ index: filesIndex(name) }];
+    const [names, findings] = [actors.map((actor) => actor.name), options.findings === true];
+    return indexListsFor(session.reader, { type, actors: names, operation, decision, persisted, findings });
   };
-  const recorded = decision && RECORDED_AS[decision];
-  const indexes =
-    isOfChain && given?.resource === 'files' ? [filesIndex(name)] : indexesFor(options, actors, operation, recorded);
   return {
     chain,
     resource,
@@ -123,7 +124,7 @@ export async function queryOf(
     votes,
     sinceMs,
     untilMs,
-    api: indexes.map((index) => ({ ...index, ...bounds })),
+    api: await lists(),
     fits,
     coversObject,
     coversTime,
@@ -141,21 +142,6 @@ const isBy = (record: RecordJson, { name, cluster = record.cluster }: Actor): bo
 /** Notarised files: all, or those with this name or SHA-256. */
 function filesIndex(name: string | null): RecordQuery {
   return name === null ? { kind: 'notarisation' } : { object: auditKey.file(name) };
-}
-
-/** The most selective index of the node; for a member, that of each of its names. */
-function indexesFor(
-  options: AuditOptions,
-  actors: readonly Actor[],
-  operation: string | undefined,
-  decision: string | undefined,
-): readonly RecordQuery[] {
-  if (actors.length > 0) return [...new Set(actors.map(({ name }) => name))].map((actor) => ({ actor }));
-  if (decision !== undefined) return [{ decision }];
-  // Only an admitted change can be stored.
-  if (options.persisted !== undefined) return [{ decision: 'ADMITTED' }];
-  if (operation !== undefined && ['CREATE', 'UPDATE', 'DELETE', 'CONNECT'].includes(operation)) return [{ operation }];
-  return [{}];
 }
 
 async function chainOf(

@@ -5,7 +5,6 @@
 // leads of vote-leads.ts.
 
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
-import type { RecordQuery } from '../../../../src/client/history.ts';
 import type { ChainReader } from '../../../../src/client/reader.ts';
 import { changesOf } from '../../../../src/ledger/audit-index.ts';
 import { isFiltered, type AuditOptions, type Query } from './audit-query.ts';
@@ -18,6 +17,7 @@ import {
   type RecordJson,
 } from '../../../../src/review/records/record.ts';
 import { mapConcurrently, READ_AT_ONCE_MAX } from '../../../../src/review/chain/concurrency.ts';
+import { lostChanges, type IndexList } from './index-lists.ts';
 import { Votes } from './log/vote-facts.ts';
 import { passes, type VoteFilter } from './vote-filter.ts';
 import { joined, leadsFor, rollbackLeads, type Lead } from './vote-leads.ts';
@@ -149,8 +149,7 @@ function newestFirst(lines: readonly RecordJson[]): readonly RecordJson[] {
 
 async function findInLists(search: Search): Promise<Matches> {
   const { query, limit } = search;
-  const lists: Matches[] = [];
-  for (const api of query.api) lists.push(await findInIndex(search, api));
+  const lists = await mapConcurrently(query.api, READ_AT_ONCE_MAX, (list) => findInIndex(search, list));
   // A record with several entries may be in more than one list.
   const lines = newestFirst(lists.flatMap((list) => list.lines));
   return {
@@ -187,20 +186,33 @@ async function findInHistory(search: Search, { by, key, latestKey }: NonNullable
   }
 }
 
-async function findInIndex(search: Search, api: RecordQuery): Promise<Matches> {
+async function findInIndex(search: Search, { index, lost }: IndexList): Promise<Matches> {
   const { reader, query, limit } = search;
-  const lines: RecordJson[] = [];
+  const { sinceMs, untilMs } = query;
+  let lines: RecordJson[] = [];
   const witnesses = new Set<number>();
   let [leftOut, searched, newest, hasMore] = [0, 0, -1, false];
-  const pageSize = Math.min(PAGE_MAX, recordsFor(limit));
-  for await (const page of recordPages(reader, { ...api, blocks: '1', limit: String(pageSize) })) {
-    if (newest < 0) newest = page.records[0]?.index ?? -1;
-    const selected = await select(search, page.records, witnesses);
+  const asked = {
+    ...index,
+    ...(sinceMs !== null && { since: String(sinceMs) }),
+    // The report about a change of the period may come after it.
+    ...(untilMs !== null && lost === undefined && { until: String(untilMs) }),
+    blocks: '1',
+    limit: String(Math.min(PAGE_MAX, recordsFor(limit))),
+  };
+  for await (const { records, next } of recordPages(reader, asked)) {
+    if (newest < 0) newest = records[0]?.index ?? -1;
+    const fresh = records.filter((record) => record.index > search.seen);
+    const reported = lost === undefined ? [] : await lostChanges(reader, fresh, lost);
+    const selected = await select(search, [...records, ...reported], witnesses);
     lines.push(...selected.lines);
+    if (lost !== undefined) lines = [...newestFirst(lines)];
     leftOut += selected.leftOut;
-    searched += page.records.length;
-    hasMore = page.next !== null;
-    if (lines.length >= limit || reachesSeen(search, page.records)) break;
+    searched += records.length;
+    hasMore = next !== null;
+    // A lost change is older than its report, so a later page may still have lines that come before it.
+    const isFull = (lines[limit - 1]?.index ?? -1) >= (next ?? 0);
+    if (isFull || reachesSeen(search, records)) break;
     if (hasLeads(search)) break;
     if (query.hidesControlPlane && searched >= searchedMax(search)) break;
   }

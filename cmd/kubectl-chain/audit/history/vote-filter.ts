@@ -7,12 +7,10 @@ import { listedDocuments } from '../../../../src/review/chain/state-documents.ts
 import { proposalNumber } from '../../../../src/review/proposal/proposal.ts';
 import type { ProposalCache } from '../../../../src/review/records/proposal-cache.ts';
 import type { RecordJson } from '../../../../src/review/records/record.ts';
+import { IN_WORD, wordsOf } from '../../../../src/schema/audit-keys.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { checkProposal, hasActed } from './audit-filters.ts';
 import type { VoteFacts } from './log/row.ts';
-
-/** A letter or digit that continues a word. These scripts put no space around a ticket, so their letters do not. */
-const IN_WORD = String.raw`[[\p{L}\p{N}\p{M}]--[\p{scx=Han}\p{scx=Hiragana}\p{scx=Katakana}\p{scx=Hangul}\p{scx=Thai}]]`;
 
 export interface VoteOptions {
   readonly reason?: string;
@@ -23,6 +21,8 @@ export interface VoteOptions {
 /** A row must pass each part that is defined. */
 export interface VoteFilter {
   readonly reason: RegExp | undefined;
+  /** A word that every matching reason has, as a key of the node's index. */
+  readonly word: string | undefined;
   /** ORG/MEMBER of everybody who has the given name. */
   readonly approvers: readonly string[] | undefined;
   readonly proposal: number | undefined;
@@ -35,6 +35,7 @@ export async function voteFilterOf(session: Session, options: VoteOptions): Prom
   if (proposal !== undefined) await checkProposal(session, proposalNumber(proposal));
   return {
     reason: reason === undefined ? undefined : wholeWords(reason),
+    word: rarestWord(reason ?? ''),
     approvers: approver === undefined ? undefined : await membersCalled(session, approver),
     proposal: proposal === undefined ? undefined : Number(proposalNumber(proposal)),
   };
@@ -47,6 +48,12 @@ function wholeWords(text: string): RegExp {
   const words = trimmed.split(/\s+/).map((word) => RegExp.escape(word));
   const boundary = `(?!(?<=${IN_WORD})${IN_WORD})`;
   return new RegExp(`${boundary}${words.join(String.raw`\s+`)}${boundary}`, 'iv');
+}
+
+/** A guess: the number of a ticket is rarer than its project, and a long word is rarer than a short one. */
+function rarestWord(text: string): string | undefined {
+  const hasDigit = (word: string): number => Number(/\d/.test(word));
+  return wordsOf(text).toSorted((a, b) => hasDigit(b) - hasDigit(a) || b.length - a.length)[0];
 }
 
 /** Somebody who has left is no longer in the state, but the log still has what they signed. */

@@ -1,25 +1,29 @@
-// No index of a node leads from a reason or an approver to a record. But every proposal is in the state or in the
-// archive, and there are far fewer proposals than records. This file uses them to name the short lists of the index
-// that have all records which may pass a `VoteFilter`.
+// A change names its proposal, but neither the reason nor the approvers. So this file first finds the proposals that
+// may pass a `VoteFilter`, through the node's indexes of words and of actors. It then names the short lists of the
+// index that have all their records.
 
 import { recordOf, type VerifiedRecord } from '../../../../src/client/answer.ts';
 import type { RecordQuery } from '../../../../src/client/history.ts';
 import type { ChainReader } from '../../../../src/client/reader.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
-import { changesOf } from '../../../../src/ledger/audit-index.ts';
+import { changesOf, proposalOf } from '../../../../src/ledger/audit-index.ts';
 import { incidentsIn } from '../../../../src/modules/emergency/holders.ts';
 import { breakGlassKey } from '../../../../src/modules/emergency/state-keys.ts';
 import type { Proposal, Vote } from '../../../../src/modules/proposals/types.ts';
-import { listedDocuments } from '../../../../src/review/chain/state-documents.ts';
+import { documentOf, listedDocuments } from '../../../../src/review/chain/state-documents.ts';
+import { recordPages } from '../../../../src/review/records/history.ts';
 import type { ProposalCache } from '../../../../src/review/records/proposal-cache.ts';
+import { listedProposals } from '../../../../src/review/records/topics.ts';
 import { auditKey } from '../../../../src/schema/audit-keys.ts';
+import { byAge } from './index-lists.ts';
 import { LATE_USE_MS } from './log/vote-facts.ts';
 import { hasBallotOf, mentions, reasonsOf, type VoteFilter } from './vote-filter.ts';
 
 /** A brake stops the clock of a rollback, so we look for one this long after its time would have ended. */
 const BRAKED_MS = 31 * 86_400_000;
-/** These transactions have a text that is in no proposal. */
-const KINDS_WITH_REASON = ['breakglass', 'brake', 'comment', 'data-loss', 'dispute', 'finding', 'store-refusal'];
+const PAGE_MAX = 500;
+/** Besides comments, these transactions have a text that is in no proposal. */
+const KINDS_WITH_REASON = ['breakglass', 'brake', 'data-loss', 'dispute', 'finding', 'store-refusal'];
 
 interface Period {
   readonly sinceMs: number;
@@ -39,7 +43,7 @@ export async function leadsFor(
   proposals: ProposalCache,
   filter: VoteFilter,
 ): Promise<readonly Lead[]> {
-  const all = filter.proposal === undefined ? await proposals.loadAll() : [filter.proposal];
+  const all = filter.proposal === undefined ? await candidates(reader, filter) : [filter.proposal];
   const read = await proposals.load(all);
   // Every row of --approver has that ballot, whereas its reason may be that of another vote, such as its rollback's.
   const isLead = (proposal: Proposal): boolean =>
@@ -58,11 +62,34 @@ export async function leadsFor(
     ),
   );
   if (filter.reason !== undefined && filter.proposal === undefined) {
-    leads.push(...KINDS_WITH_REASON.map((kind) => ({ index: { kind } })));
+    const allComments = [{ kind: 'comment' }];
+    const comments =
+      filter.word === undefined ? allComments : await byAge(reader, [{ word: filter.word }], allComments);
+    leads.push(...[...KINDS_WITH_REASON.map((kind) => ({ kind })), ...comments].map((index) => ({ index })));
     const incidents = (await listedDocuments(reader, KEY.orgs, breakGlassKey)).flatMap(incidentsIn);
     named.push(...incidents.flatMap(({ incident, uses }) => (mentions(filter, [incident]) ? uses : [])));
   }
   return [...leads, ...joined(await around(reader, named))];
+}
+
+/** Ascending. The chain itself writes the reason of some general proposals, and copies ballots between the parts of a release. */
+async function candidates(
+  reader: ChainReader,
+  { reason, word, approvers = [] }: VoteFilter,
+): Promise<readonly number[]> {
+  const { values } = await reader.state([KEY.meta, KEY.topics]);
+  const last = documentOf(values, KEY.meta)?.proposals ?? 0;
+  if (documentOf(values, KEY.topics) === undefined || (reason !== undefined && word === undefined))
+    return Array.from({ length: last }, (_, i) => i + 1);
+  const ids = new Set(await listedProposals(reader, ['general']));
+  for (const list of word === undefined ? approvers.map((actor) => ({ actor })) : [{ word }])
+    for await (const { records } of recordPages(reader, { ...list, limit: String(PAGE_MAX) }))
+      for (const { leaf, transaction } of records) {
+        const id = proposalOf(transaction.payload, leaf.result);
+        // A refused ballot can name a proposal that does not exist.
+        if (id !== null && leaf.result.decision === 'DONE') ids.add(id);
+      }
+  return [...ids].toSorted((a, b) => a - b);
 }
 
 /** A proposal keeps only each member's last ballot. If one was replaced, only the records have the earlier reason. */

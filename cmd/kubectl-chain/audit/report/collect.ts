@@ -1,4 +1,4 @@
-import type { LoggedBlock, LoggedRecord, LogRange } from '../../../../src/client/log-range.ts';
+import type { LoggedRecord, LogRange } from '../../../../src/client/log-range.ts';
 import { timeOf } from '../../../../src/client/time-text.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import { ownerOf } from '../../../../src/governance/teams/owners.ts';
@@ -31,13 +31,13 @@ import {
   type OwnerTerm,
   type PasskeyTerm,
 } from './owners.ts';
-import { checkTeam, coversPlace } from './places.ts';
+import { checkTeam, coversPlace, placesOf } from './places.ts';
 import { isActElsewhere, isVoteElsewhere } from './other-scopes.ts';
 import type { Progress } from './progress.ts';
 import { recordingGaps } from './observed/recording-gaps.ts';
 import { EXCEPTIONS, isUngoverned, newRow, timeText, type Exception, type Row } from './row.ts';
 import { coversCluster, isInPeriod, overlapsPeriod, type Scope } from './scope.ts';
-import type { Source } from './source/source.ts';
+import type { BlockPart, Shortcuts, Source } from './source/source.ts';
 import { verdictOf, type Verdict } from './verdict.ts';
 import { Spool } from './spool.ts';
 import { Brakes } from './brakes/brakes.ts';
@@ -112,13 +112,20 @@ export class Report {
     progress: Progress,
     use: (report: Report) => Promise<T>,
   ): Promise<T> {
-    const report = new Report(source, scope, await new Decisions(source).read(scope.head.header.timeMs, progress));
-    try {
-      await report.#collect(progress).finally(() => progress.clear());
-      return await use(report);
-    } finally {
-      for (const file of [report.#approved, ...report.#spools.values(), ...report.#observers.values()]) file.close();
-    }
+    const make = async (shortcuts?: Shortcuts): Promise<T> => {
+      const decisions = new Decisions(source, shortcuts?.unusualProposals);
+      const report = new Report(source, scope, await decisions.read(scope.head.header.timeMs, progress));
+      try {
+        await report.#collect(progress, shortcuts).finally(() => progress.clear());
+        // A node could make a governed change look lost, by leaving out of an excerpt the report that it was stored.
+        const isLost = (row: Row): boolean => row.stored === 'no' && row.secondPerson !== undefined;
+        if (shortcuts === undefined || !report.rows().some(isLost)) return await use(report);
+      } finally {
+        for (const file of [report.#approved, ...report.#spools.values(), ...report.#observers.values()]) file.close();
+      }
+      return make();
+    };
+    return make(scope.namespace === null && scope.team === null ? undefined : source.shortcuts);
   }
 
   private constructor(source: Source, scope: Scope, decisions: Decisions) {
@@ -186,7 +193,7 @@ export class Report {
     return stored === row.stored ? row : { ...row, stored };
   }
 
-  async #collect(progress: Progress): Promise<void> {
+  async #collect(progress: Progress, shortcuts: Shortcuts | undefined): Promise<void> {
     const [source, scope, { configuration }] = [this.#source, this.scope, this.decisions];
     checkTeam(scope, configuration);
     const sizeAt = (ms: number): Promise<number> => source.sizeAt(Math.min(ms, scope.head.header.timeMs));
@@ -209,15 +216,21 @@ export class Report {
     }
     const changes = new Changes(source, scope, this.decisions, (change) => this.#keep(change));
     await changes.recallEmergencies(period.from);
-    for await (const { index, block, records } of source.blocks(read)) {
+    const add = async ({ block, records }: BlockPart): Promise<void> => {
       for (const record of records) {
         if (record.index < marginFrom && record.transaction.payload.kind !== 'breakglass') continue;
         this.#brakes.add(record, block.timeMs);
         if (record.leaf.result.decision === 'DONE') await this.#addEvents(record, block);
         else await changes.add(record, block.timeMs);
       }
-      progress.show('the log', index + 1 - read.from, read.to - read.from);
+    };
+    const excerpt = await shortcuts?.excerpt(placesOf(scope, configuration), read);
+    this.decisions.expect(excerpt?.proposals ?? []);
+    for await (const block of source.blocks({ from, to: excerpt?.from ?? read.to })) {
+      await add(block);
+      progress.show('the log', block.index + 1 - from, read.to - from);
     }
+    for (const part of excerpt?.blocks ?? []) await add(part);
     await changes.addLateTickets(period.to);
     this.#others.push(...changes.finish(), ...this.#brakes.plannedRows());
     this.reads = changes.reads;
@@ -267,7 +280,7 @@ export class Report {
     if (row.proposal !== null) this.#approved.add(change);
   }
 
-  async #addEvents(record: LoggedRecord, { timeMs, appVersion }: LoggedBlock['block']): Promise<void> {
+  async #addEvents(record: LoggedRecord, { timeMs, appVersion }: BlockPart['block']): Promise<void> {
     const { payload } = record.transaction;
     if (!isActElsewhere(this.scope, this.decisions.configuration, payload, timeMs))
       this.#others.push(...eventsIn(record, timeMs, this.scope));

@@ -61,11 +61,15 @@ export class Decisions {
   readonly #releases = new Map<number, Pick<Proposal, 'cluster' | 'openedMs'>>();
   readonly #live = new Set<number>();
   readonly #cached = new Map<number, Proposal>();
+  readonly #unusual: (() => Promise<readonly number[]>) | undefined;
+  #expected: readonly number[] = [];
   #lastId = 0;
   #built: { readonly inputs: number; readonly configuration: Configuration } | undefined;
 
-  constructor(source: Source) {
+  /** With `unusual`, the first `read` skips all other proposals, which are then read only if a record names them. */
+  constructor(source: Source, unusual?: () => Promise<readonly number[]>) {
     this.#source = source;
+    this.#unusual = unusual;
   }
 
   get configuration(): Configuration {
@@ -144,11 +148,21 @@ export class Decisions {
     return outcomeOf(finding, [...this.#aboutFindings.values()], timeMs);
   }
 
+  /** Names the proposals that will be asked for, in that order, so that one request can fetch many of them. */
+  expect(ids: readonly number[]): void {
+    this.#expected = [...new Set(ids)];
+  }
+
   /** Undefined if it is missing. */
   async proposal(id: number): Promise<Proposal | undefined> {
-    if (!this.#cached.has(id) && !this.missing.has(id))
-      await this.#load(idsBetween(id, Math.min(id + READ_AHEAD, this.#lastId)));
+    if (!this.#cached.has(id) && !this.missing.has(id)) await this.#load(this.#idsFrom(id));
     return this.#cached.get(id);
+  }
+
+  #idsFrom(id: number): readonly number[] {
+    const at = this.#expected.indexOf(id);
+    if (at < 0) return idsBetween(id, Math.min(id + READ_AHEAD, this.#lastId));
+    return this.#expected.slice(at, at + PROPOSALS_PER_REQUEST);
   }
 
   async #load(ids: readonly number[]): Promise<readonly Proposal[]> {
@@ -162,7 +176,8 @@ export class Decisions {
   async #readProposals(progress: Progress | undefined): Promise<void> {
     const [meta] = await documentsOf(this.#source, [KEY.meta]);
     const lastId = meta?.proposals ?? 0;
-    const ids = [...this.#live, ...idsBetween(this.#lastId + 1, lastId)];
+    const unusual = this.#lastId === 0 ? await this.#unusual?.() : undefined;
+    const ids = unusual?.filter((id) => id <= lastId) ?? [...this.#live, ...idsBetween(this.#lastId + 1, lastId)];
     for (let at = 0; at < ids.length; at += PROPOSALS_PER_REQUEST) {
       progress?.show('proposals', at, ids.length);
       for (const proposal of await this.#load(ids.slice(at, at + PROPOSALS_PER_REQUEST))) {

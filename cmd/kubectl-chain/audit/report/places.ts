@@ -6,7 +6,7 @@ import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { Configuration } from './configuration.ts';
 import { coversCluster, type Scope } from './scope.ts';
 
-interface Place {
+export interface Place {
   readonly cluster: string;
   readonly namespace: string;
 }
@@ -25,6 +25,15 @@ export function namespacesAt(
     .allAt(timeMs)
     .filter(({ spec }) => spec.owner === team && matchesAnyGlob(spec.clusters, cluster))
     .flatMap(({ spec }) => wholeNamespaces(spec).filter((one) => (namespace ?? one) === one));
+}
+
+/** Every namespace that the report covers at any time. Only for a report about a namespace or a team. */
+export function placesOf(scope: Scope, configuration: Configuration): readonly Place[] {
+  const times = turnsOf({ sinceMs: 0, untilMs: Infinity }, configuration);
+  return configuration.clusters.names.flatMap((cluster) => {
+    const namespaces = new Set(times.flatMap((timeMs) => namespacesAt(scope, configuration, cluster, timeMs) ?? []));
+    return [...namespaces].map((namespace) => ({ cluster, namespace }));
+  });
 }
 
 export const coversPlace = (scope: Scope, configuration: Configuration, place: Place, timeMs: number): boolean =>

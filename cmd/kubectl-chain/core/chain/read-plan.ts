@@ -28,6 +28,7 @@ export const basicKeys: ReadPlan = ({ orgs, clusters }) => [
 const auditKeys: ReadPlan = (genesis) => [
   ...basicKeys(genesis),
   AMENDED_KEY,
+  KEY.topics,
   ...genesis.clusters.map(({ name }) => openFindingsKey(name)),
 ];
 

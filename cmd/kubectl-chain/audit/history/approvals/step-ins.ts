@@ -46,7 +46,7 @@ export class StepIns {
       const lastVoteMs = Math.max(...approvals.map(({ atMs }) => atMs));
       const stepIn = (await this.#stepInAt(team, lastVoteMs)) ?? (await this.#stepInAt(team, timeMs));
       if (stepIn === undefined) continue;
-      await this.#proposals.loadAll();
+      await this.#proposals.loadConfiguration();
       const isGuest = (vote: Vote): boolean => ![vote.atMs, timeMs].some((ms) => this.#wasInTeam(vote, team, ms));
       if (approvals.some(isGuest)) return { team, proposal: stepIn };
     }

@@ -20,6 +20,14 @@ export class GapCount {
     return this.#unseen.size === 0;
   }
 
+  /** Whether these records have all the marks that are still unseen. It adds none of them. */
+  isCompletedBy(records: readonly LoggedRecord[]): boolean {
+    const trial = new GapCount();
+    for (const [node, totals] of this.#unseen) trial.#unseen.set(node, { ...totals });
+    for (const record of records) trial.add(record);
+    return trial.isComplete;
+  }
+
   /** In the order of the log. */
   add({ transaction: { payload } }: LoggedRecord): void {
     if (payload.kind !== 'spooled-record') return;

@@ -3,13 +3,17 @@ import type { TimedSet } from '../../../../../src/client/approvals/period.ts';
 import { blocksIn, type LoggedBlock, type LoggedRecord, type LogRange } from '../../../../../src/client/log-range.ts';
 import type { ArchivedState, ChainReader } from '../../../../../src/client/reader.ts';
 import { documentOf, type StateValues } from '../../../../../src/client/state-values.ts';
+import { KEY, topicKey } from '../../../../../src/execution/state-keys.ts';
 import type { CertifiedHead, LoadedGenesis } from '../../../../../src/ledger/index.ts';
 import { proposalKey } from '../../../../../src/modules/proposals/state-keys.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
+import { readDocument } from '../../../../../src/review/chain/state-documents.ts';
 import { recordPages } from '../../../../../src/review/records/history.ts';
+import { listedProposals } from '../../../../../src/review/records/topics.ts';
 import type { Progress } from '../progress.ts';
+import { excerptOf } from './excerpt.ts';
 import { GapCount } from './gap-count.ts';
-import { documentsOf, marksGap, type Sought, type Source } from './source.ts';
+import { documentsOf, marksGap, type Shortcuts, type Sought, type Source } from './source.ts';
 
 const READ_AHEAD = 50;
 const CACHED_MAX = 2_000;
@@ -17,6 +21,10 @@ const CACHED_MAX = 2_000;
 export class NodeSource implements Source {
   /** A reader that follows the log may set a later one. */
   head: CertifiedHead;
+  readonly shortcuts: Shortcuts | undefined = {
+    unusualProposals: () => listedProposals(this.reader, ['general', 'troubled']),
+    excerpt: (places, range) => excerptOf(this.reader, places, range),
+  };
   protected readonly reader: ChainReader;
   readonly #progress: Progress | undefined;
   readonly #sets: TimedSet[] = [];
@@ -41,6 +49,9 @@ export class NodeSource implements Source {
   }
 
   async sizeAt(timeMs: number): Promise<number> {
+    // Most reports begin with the chain, and then the first block spares them a search through all heights.
+    const [first] = await this.reader.blocks(timeMs < (await this.genesis()).genesis.createdMs ? [1] : []);
+    if (first !== undefined && first.header.timeMs > timeMs) return 0;
     return (await this.reader.blockAt(this.head, timeMs))?.state.logSize ?? 0;
   }
 
@@ -89,18 +100,23 @@ export class NodeSource implements Source {
     return pages.flatMap(({ records }) => records).toReversed();
   }
 
-  /** No index has them, so this reads the log up to the last one that the state counts. */
+  /** The marks from before the chain had topics are in no index, so this reads the log up to the last one that the state counts. */
   async #gapMarks(): Promise<readonly LoggedRecord[]> {
     const count = await GapCount.of(this, this.head.header.timeMs);
+    const hasTopics = (await readDocument(this.reader, KEY.topics)) !== undefined;
+    const linked = hasTopics ? await this.reader.history('topic', 'gaps', topicKey('gaps'), Infinity) : undefined;
+    const listed = linked?.records.toReversed() ?? [];
+    if (count.isCompletedBy(listed)) return listed;
     const head = (await this.reader.head()) ?? this.head;
     const found: LoggedRecord[] = [];
     for await (const { index, records } of blocksIn(this.reader.range(head, { from: 0, to: head.state.logSize }))) {
-      for (const record of records.filter(marksGap)) {
-        count.add(record);
-        found.push(record);
-      }
-      if (count.isComplete) break;
+      const marks = records.filter(marksGap);
       this.#progress?.show('the log, for gaps', index + 1, head.state.logSize);
+      if (marks.length === 0) continue;
+      found.push(...marks);
+      for (const mark of marks) count.add(mark);
+      const later = listed.filter((one) => one.index > index);
+      if (count.isCompletedBy(later)) return [...found, ...later];
     }
     return found;
   }

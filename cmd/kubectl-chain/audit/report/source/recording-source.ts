@@ -15,6 +15,8 @@ const PER_REQUEST = 100;
 
 /** Keeps the proofs of all that the account reads beside an export's log, so that `ExportSource` can give the same answers. */
 export class RecordingSource extends NodeSource {
+  /** Whoever verifies the export reads everything. */
+  override readonly shortcuts = undefined;
   readonly #log: string;
   readonly #first: number;
   readonly #leaves = new Set<number>();

@@ -4,6 +4,7 @@ import { documentOf, type StateValues } from '../../../../../src/client/state-va
 import type { LoadedGenesis } from '../../../../../src/ledger/index.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
 import type { StateKey } from '../../../../../src/types/brand.ts';
+import type { Place } from '../places.ts';
 
 /** The kinds of record that a node can list. */
 export const LISTED_KINDS = ['guard-seen', 'key-freeze', 'directory-report'] as const;
@@ -11,10 +12,33 @@ export const LISTED_KINDS = ['guard-seen', 'key-freeze', 'directory-report'] as 
 /** The records that mark a gap of a spool, or those of one kind. */
 export type Sought = 'gap-marks' | (typeof LISTED_KINDS)[number];
 
+export interface Excerpt {
+  /** The records before this leaf have no topics, and must all be read. */
+  readonly from: number;
+  /** Oldest first. */
+  readonly blocks: readonly BlockPart[];
+  /** The proposals that its records name, in their order. */
+  readonly proposals: readonly number[];
+}
+
+/** Some or all records of one block. */
+export interface BlockPart {
+  readonly block: Pick<LoggedBlock['block'], 'timeMs' | 'appVersion'>;
+  readonly records: readonly LoggedRecord[];
+}
+
+export interface Shortcuts {
+  /** The ids of all proposals that can matter to a report although none of its records names them. */
+  readonly unusualProposals: () => Promise<readonly number[]>;
+  readonly excerpt: (places: readonly Place[], range: LogRange) => Promise<Excerpt | undefined>;
+}
+
 /** Everything that the account of a period reads: from nodes, or from an export. Each answer is proven. */
 export interface Source {
   /** An export of 0.3 or earlier, which has no proofs about gates, objections and late tickets. */
   readonly isEarlierExport?: boolean;
+  /** Present if the source can prove what a report may skip. */
+  readonly shortcuts?: Shortcuts | undefined;
   genesis(): Promise<LoadedGenesis>;
   validatorSets(): Promise<readonly TimedSet[]>;
   /** The size of the log at this time. */
