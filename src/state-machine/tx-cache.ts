@@ -16,7 +16,7 @@ const BYTES_MAX = 16 * 1024 * 1024;
 /** Number of blocks after which a transaction is forgotten: by then delayed copies have arrived. */
 const BLOCKS_KEPT = 16;
 /** Under load, fewer blocks are kept, but always the last one. A copy that is later still is only decoded again. */
-const COMMITTED_MAX = 256;
+const COMMITTED_MAX = 512;
 
 interface Entry {
   readonly decoded: DecodedTransaction;

@@ -74,11 +74,11 @@ test('transactions in a block are forgotten some blocks later, and the others ar
 
 test('under load only the transactions of the last block are kept', () => {
   const { cache } = counting();
-  const lines = Array.from({ length: 301 }, (_, n) => line(n));
+  const lines = Array.from({ length: 514 }, (_, n) => line(n));
   const decoded = lines.map((bytes) => cache.decode(bytes));
   const known = (): number => lines.filter((bytes, n) => cache.decode(bytes) === decoded[n]).length;
   cache.committed(decoded.slice(1).map(({ hash }) => hash));
-  expect(known()).toBe(301);
+  expect(known()).toBe(514);
   cache.committed(decoded.slice(0, 1).map(({ hash }) => hash));
   expect(known()).toBe(1);
 });

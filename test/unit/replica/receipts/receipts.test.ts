@@ -404,7 +404,10 @@ describe('P2: a validator', () => {
     const mempool = new Mempool(() => 0);
     const terms = { epoch: 3, node, hook: 'a', hooks: 1, pair: 'pair', height: 5, untilHeight: 1_005 };
     const epoch = { ...EPOCH, validators: ['alpha'] };
-    const sign = (): Uint8Array => (done.push('signed'), new Uint8Array(64));
+    const sign = (): Uint8Array => {
+      done.push('signed');
+      return new Uint8Array(64);
+    };
     const receipts = new Receipts({
       chain: hashOf('chain'),
       self: 'alpha',

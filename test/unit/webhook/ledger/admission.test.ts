@@ -156,6 +156,19 @@ describe('P8: the answer to a review matches its outcome', () => {
     expect(await failing.decide()).toEqual({ kind: 'unknown', tx, code: 'OUTCOME_UNKNOWN' });
   });
 
+  it('a body that is not kept is offered again after a block, but not after receipts', async () => {
+    const offers = async (outcome: SubmitOutcome): Promise<number> => {
+      let count = 0;
+      const putBody = async (): Promise<'not kept'> => {
+        count += 1;
+        return 'not kept';
+      };
+      await ledger(outcome, { putBody }).decide();
+      return count;
+    };
+    expect([await offers(committed('ADMITTED', 'OK')), await offers({ kind: 'receipted', tx })]).toEqual([2, 1]);
+  });
+
   it('no answer before its body is durable', async () => {
     let keep = (): void => undefined;
     const slow = ledger(committed('ADMITTED', 'OK'), { putBody: () => new Promise((resolve) => (keep = resolve)) });
