@@ -5,6 +5,7 @@ import type { ReadDocuments } from '../../execution/documents.ts';
 import { separatesCompanies, type Ruled } from '../../execution/users.ts';
 import { canVote } from '../../governance/electors.ts';
 import { holdsForAnybody, isEnforcedIn } from '../../governance/match.ts';
+import { candidatePolicies } from '../../governance/matching/policy-index.ts';
 import { matchesAnyGlob } from '../../governance/pattern.ts';
 import { possiblePolicy, unknownChange } from '../../governance/possible-policy.ts';
 import { isMet, type ApprovedRequirement } from '../../governance/requirement.ts';
@@ -64,10 +65,14 @@ export interface Approvals extends Omit<NamespaceObjects, 'isPartial'> {
   readonly appVersion: number;
   readonly nowMs: number;
   readonly recent: readonly RecentApproval[];
+  /** The objects of further recent approvals, which give no right that the history of their object does not show. */
+  readonly changed: readonly Place[];
 }
 
 type Reading = Approvals & Ruled;
-type Place = Pick<ObjectPlace, 'group' | 'resource' | 'name'>;
+export type Place = Pick<ObjectPlace, 'group' | 'resource' | 'name'>;
+
+export const placeKey = ({ group, resource, name }: Place): string => `${group}/${resource}/${name}`;
 
 export function heldRights(docs: ReadDocuments, approvals: Approvals): readonly HeldRight[] {
   const { rules, namespace, nowMs, recent, objects, releases } = approvals;
@@ -78,7 +83,8 @@ export function heldRights(docs: ReadDocuments, approvals: Approvals): readonly 
   const proposed = recent.flatMap(({ proposal: { grants } }) =>
     grants?.helm?.namespace === namespace ? [grants.helm.name] : [],
   );
-  const scenes = [...objects, ...changed].flatMap((place) => scenesOf(reading, place));
+  const places = new Map([...objects, ...changed, ...approvals.changed].map((place) => [placeKey(place), place]));
+  const scenes = [...places.values()].flatMap((place) => scenesOf(reading, place));
   return [
     ...recent.flatMap((one) => proposalRights(reading, one)),
     ...scenes.flatMap(objectRights),
@@ -114,7 +120,7 @@ function sceneOf({ docs, appVersion, rules, namespace }: Reading, { group, resou
 function scenesOf(reading: Reading, place: Place): readonly Scene[] {
   const scene = sceneOf(reading, place);
   const writes = (['CREATE', 'UPDATE', 'DELETE'] as const).map((operation) => ({ ...scene.attributes, operation }));
-  const { policies } = reading.rules;
+  const policies = candidatePolicies(reading.rules.policies, scene.attributes);
   const certain = policies.filter(
     (one) => one.spec.when === undefined && writes.every((write) => holdsForAnybody([one], write)),
   );

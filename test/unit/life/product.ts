@@ -441,6 +441,7 @@ export class Product {
       return proposal === undefined ? [] : [{ proposal, details, isRecreating: false }];
     });
     const rights = heldRights(committedDocuments(chain.app), {
+      changed: [],
       ...{ objects, releases: [release], recent, rules: { cluster: { name: CLUSTER }, policies } },
       ...{ namespace: NAMESPACE, appVersion: this.#context.appVersion, nowMs: this.nowMs },
     });

@@ -16,6 +16,7 @@ import {
   HOUR_MS,
   NEEDS_VOTES,
   ONE_COMPANY,
+  RELEASE,
   running,
   Shop,
   V1,
@@ -33,11 +34,12 @@ const ANYBODY = 'Group system:authenticated';
 const ARGO = { user: 'system:serviceaccount:argocd:controller', hasToken: true };
 
 /** The cluster has the Deployment web of the release shop, and no RBAC. */
-async function run({ chain, bodies }: Shop, ...args: readonly string[]): Promise<string> {
+async function runCounting({ chain, bodies }: Shop, ...args: readonly string[]) {
   const world = newWorld();
   const node = new FakeNode(chain);
   for (const body of bodies.values().map(encodeDetails)) node.bodies.set(hashOfDetails(body, sha256), body);
-  world.transport = new FakeTransport().add('https://a.example', node);
+  const transport = new FakeTransport().add('https://a.example', node);
+  world.transport = transport;
   world.nowMs = () => chain.nowMs;
   pin(world, chain, ['https://a.example']);
   const printed = (words: readonly string[]): string => {
@@ -45,11 +47,18 @@ async function run({ chain, bodies }: Shop, ...args: readonly string[]): Promise
     if (words.includes('--namespace=prod-web')) return 'apps/v1\tDeployment\tweb\tshop\n';
     return words.includes('--raw') ? '{}' : '';
   };
-  world.kubectl = (words) => ({ code: 0, stdout: Buffer.from(printed(words)), stderr: '' });
+  let processes = 0;
+  world.kubectl = (words) => {
+    processes += 1;
+    return { code: 0, stdout: Buffer.from(printed(words)), stderr: '' };
+  };
   const { code, out, err } = await world.run(...args);
   expect(code, err).toBe(0);
-  return out;
+  const fetched = transport.asked.filter((url) => url.includes('/v1/details')).length;
+  return { out, cost: { processes, requests: transport.asked.length, bodies: fetched } };
 }
+
+const run = async (shop: Shop, ...args: readonly string[]): Promise<string> => (await runCounting(shop, ...args)).out;
 
 const whoCan = (shop: Shop, ...args: readonly string[]): Promise<string> => run(shop, 'who-can', ...args);
 
@@ -88,6 +97,37 @@ test('an approval is listed from the vote until its deadlines, and only in its n
   expect(await whoCan(shop, 'prod-web', '--no-headers')).not.toContain('ann@alpha');
   shop.pass(2 * HOUR_MS);
   expect(await rights(shop)).toEqual([]);
+});
+
+test('ten times the past proposals cost no more requests, and no bodies but those of several changes in the namespace', async () => {
+  const shop = running();
+  shop.release([
+    [shop.web, V2],
+    [shop.settings, V1],
+  ]);
+  const costsAfter = async (from: number, to: number) => {
+    for (let i = from; i < to; i += 1) shop.release([[shop.web, { image: `release-${i}` }]]);
+    const costs = [];
+    for (const name of ['prod-web', 'dev']) costs.push((await runCounting(shop, 'who-can', name)).cost);
+    return costs;
+  };
+  const few = await costsAfter(0, 3);
+  expect(few.map(({ bodies }) => bodies)).toEqual([1, 0]);
+  expect(await costsAfter(3, 30)).toEqual(few);
+});
+
+test.each([
+  ['alone', []],
+  ['with another change', [V2]],
+])('a deletion can be rolled back, although the cluster lacks its object: %s', async (_name, others) => {
+  const shop = running();
+  shop.release([[shop.settings, V1]]);
+  const id = shop.release(
+    [[shop.settings, null], ...others.map((wanted) => [shop.firewall, wanted] as const)],
+    RELEASE,
+  );
+  const listed = (JSON.parse(await whoCan(shop, 'prod-web', '-o=json')) as { rights: RightRow[] }).rights;
+  expect(listed.find(({ right }) => right === 'roll-back')?.proposals).toContain(id);
 });
 
 test('an applier, a controller and a deployer of the policy repair drift when the proposal has left the state', async () => {
