@@ -5,7 +5,9 @@
 
 /** `*` stands for any number of characters, the empty text included; every other character for itself. */
 export function matchesGlob(pattern: string, text: string): boolean {
-  if (!pattern.includes('*')) return pattern === text;
+  const star = pattern.indexOf('*');
+  if (star < 0) return pattern === text;
+  if (star === pattern.length - 1) return text.startsWith(pattern.slice(0, star));
   const pieces = pattern.split('*');
   const first = pieces[0] ?? '';
   const last = pieces[pieces.length - 1] ?? '';

@@ -36,7 +36,7 @@ export function policiesIn<P extends Spec>(policies: readonly P[], namespace: st
 }
 
 /** It covers every write for which `contentsOf` finds something. */
-const reachesOtherNamespaces = ({ group, resource, subresource }: Target): boolean =>
+export const reachesOtherNamespaces = ({ group, resource, subresource }: Omit<Target, 'namespace'>): boolean =>
   group === ADMISSION_GROUP || deletesDependents(group, resource) || (resource === 'nodes' && subresource === 'proxy');
 
 function indexOf(policies: readonly Spec[]): Index {

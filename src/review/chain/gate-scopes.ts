@@ -33,10 +33,11 @@ export async function gateScopesOf(reader: Pick<ChainReader, 'state'>, voted: Cl
   const revoked = installedUsers.filter((user) => required.zone?.recoveryUsers?.includes(user) !== true);
   const isOpen = (policy: Policy): boolean =>
     !coversScope(confirmedZone, requiredScope({ ...record, recoveryUsers: installedUsers }, [policy]));
+  const openPolicies = coversScope(confirmedZone, required) ? [] : policies.filter(isOpen);
   const open =
     required.zone === undefined && confirmed.zone !== undefined
       ? ['failClosed: all']
-      : [...policies.filter(isOpen).map(({ name }) => `policy ${name}`), ...revoked.map((user) => `user ${user}`)];
+      : [...openPolicies.map(({ name }) => `policy ${name}`), ...revoked.map((user) => `user ${user}`)];
   const unselected = (record.namespaces ?? []).filter((namespace) => !namespaces.includes(namespace));
   return { first, confirmed, required, missing: [...unselected.map((name) => `namespace ${name}`), ...open] };
 }

@@ -64,11 +64,14 @@ export class Rbac {
   readonly #bySubject = new Map<Subject, Grant[]>();
   /** The cluster-wide grants for a permission, whatever its name: each namespace asks for them again. */
   readonly #clusterWide = new Map<string, readonly Grant[]>();
+  readonly #resourceNames: ReadonlySet<string>;
 
   constructor(lists: RbacLists, unread: readonly string[] = []) {
     const grants = grantsOf(lists);
     this.unread = unread;
     this.#byNamespace = Map.groupBy(grants, ({ namespace }) => namespace);
+    const rules = new Set(grants.map((grant) => grant.rules)).values().toArray().flat();
+    this.#resourceNames = new Set(rules.flatMap(({ resourceNames = [] }) => resourceNames));
     for (const grant of grants)
       for (const subject of grant.subjects) {
         const own = this.#bySubject.get(subject) ?? [];
@@ -89,6 +92,11 @@ export class Rbac {
 
   get users(): readonly string[] {
     return [...this.#bySubject.keys()].flatMap((subject) => userOf(subject) ?? []);
+  }
+
+  /** The name if some rule lists it. The same permissions hold for all other names, so they get one in common. */
+  distinguished(name: string): string {
+    return this.#resourceNames.has(name) || this.#resourceNames.has('') ? name : '';
   }
 
   /** Those that hold in a namespace; for '', in the whole cluster. */

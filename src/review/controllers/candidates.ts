@@ -3,6 +3,7 @@ import { accountOf, isDeployer } from '../../governance/accounts.ts';
 import { RIGHTS, type Right } from '../../governance/rights.ts';
 import { subjectOf, userOf } from '../cluster/rbac.ts';
 import { observerRole } from '../cluster/observer-rbac.ts';
+import { remembered } from '../remembered.ts';
 import { allowedWrites, type Write } from './copy-rbac.ts';
 import type { Survey } from '../cluster/survey.ts';
 
@@ -32,6 +33,11 @@ export function candidatesIn(survey: Survey, namespace: string): readonly Candid
 
 /** Undefined if RBAC lets the user write nothing there. */
 export function candidateOf(survey: Survey, user: string, namespace: string): Candidate | undefined {
+  const hasLocalRole = survey.rbac.grantsTo(subjectOf(user), namespace).some((grant) => grant.namespace !== '');
+  return candidateIn(survey, user, hasLocalRole ? namespace : '');
+}
+
+const candidateIn = remembered((survey: Survey, user: string, namespace: string): Candidate | undefined => {
   const writes = allowedWrites(survey, user, namespace);
   if (writes.length === 0) return undefined;
   // Few of those who write Secrets write tokens.
@@ -41,7 +47,7 @@ export function candidateOf(survey: Survey, user: string, namespace: string): Ca
     sort: sortOf(user, writes, isUnlimited(survey, user, namespace, writes)),
     extras: RIGHTS.slice(1).filter(needs),
   };
-}
+});
 
 /** Whether its RBAC does not say what it needs. */
 export function isUnlimited(

@@ -109,3 +109,6 @@ export function ownActs({ group, resource, podSpec, isScaled }: WorkloadKind, na
       : []),
   ];
 }
+
+/** With the writes to built-in workloads of any name. */
+export const ALL_ACTS: readonly Act[] = [...ACTS, ...BUILT_IN_WORKLOADS.flatMap((kind) => ownActs(kind, ANY))];

@@ -4,6 +4,7 @@ import { isAbout, isEnforcedIn } from '../../governance/match.ts';
 import { matchesAnyGlob } from '../../governance/pattern.ts';
 import type { PolicySpec } from '../../governance/policy.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
+import { remembered } from '../remembered.ts';
 import {
   ACTS,
   BUILT_IN_WORKLOADS,
@@ -13,6 +14,7 @@ import {
   type Act,
   type WorkloadKind,
 } from './acts.ts';
+import { alikeNamespace } from './alike.ts';
 import { isPodCover } from './covers.ts';
 import { isCopied } from './powers.ts';
 import {
@@ -62,35 +64,46 @@ export function coveredNamespaces(
   return named.filter((namespace) => coveredWorkloads(rules, namespace).length > 0);
 }
 
-/** The kinds and names of which at least one write needs votes. */
-function coveredWorkloads(rules: Rules, namespace: string): readonly (readonly [WorkloadKind, name: string])[] {
+/** The rules without the entries that only close a way in from outside, and the kinds of workloads that they may be about. */
+const aboutWorkloads = remembered((rules: Rules) => {
   const policies = rules.policies.map(({ name, spec }) => ({
     name,
     spec: { ...spec, match: spec.match.filter((entry) => entry.scopes === undefined && !isPodCover(entry)) },
   }));
   const named = policies.flatMap(({ spec }) => spec.match.flatMap(({ resources = [] }) => resources));
   const custom = CUSTOM_WORKLOADS.filter((kind) => named.some(({ group }) => group === kind.group));
-  return [...BUILT_IN_WORKLOADS, ...custom].flatMap((kind) => {
-    const { group, resource } = kind;
-    const probes: readonly Probe[] = [
-      ...WRITE.map((operation) => ({ operation, group, resource, paths: [], pathsTruncated: true })),
-      ...(resource === 'pods' ? POD_ENTRIES : ownActs(kind, ANY)).flatMap((act) => act.probes),
-    ];
-    const names = probes
-      .map((probe) => requestOf(rules, namespace, probe))
-      .filter((request) => request.resource === resource)
-      .flatMap((request) => governedParts({ ...rules, policies }, request).map(({ name }) => name));
-    return (names.includes(ANY) ? [ANY] : [...new Set(names)]).map((name) => [kind, name] as const);
-  });
-}
+  return { rules: { ...rules, policies }, kinds: [...BUILT_IN_WORKLOADS, ...custom] };
+});
+
+/** The kinds and names of which at least one write needs votes. */
+const coveredWorkloads = (rules: Rules, namespace: string) =>
+  workloadsCoveredIn(rules, alikeNamespace(rules, namespace));
+
+const workloadsCoveredIn = remembered(
+  (all: Rules, namespace: string): readonly (readonly [WorkloadKind, name: string])[] => {
+    const { rules, kinds } = aboutWorkloads(all);
+    return kinds.flatMap((kind) => {
+      const { group, resource } = kind;
+      const probes: readonly Probe[] = [
+        ...WRITE.map((operation) => ({ operation, group, resource, paths: [], pathsTruncated: true })),
+        ...(resource === 'pods' ? POD_ENTRIES : ownActs(kind, ANY)).flatMap((act) => act.probes),
+      ];
+      const names = probes
+        .map((probe) => requestOf(rules, namespace, probe))
+        .filter((request) => request.resource === resource)
+        .flatMap((request) => governedParts(rules, request).map(({ name }) => name));
+      return (names.includes(ANY) ? [ANY] : [...new Set(names)]).map((name) => [kind, name] as const);
+    });
+  },
+);
 
 /** What needs no votes around the covered workloads of a namespace, under all policies together. */
-export function holesIn(rules: Rules, namespace: string): readonly Hole[] {
+export const holesIn = remembered((rules: Rules, namespace: string): readonly Hole[] => {
   const own = coveredWorkloads(rules, namespace).flatMap(([kind, name]) => ownActs(kind, name));
-  return [...ACTS, ...own].flatMap((act) => holesOf(rules, namespace, act));
-}
+  return [...ACTS, ...own].flatMap((act) => holesOf(rules, alikeNamespace(rules, namespace, act.probes), act));
+});
 
-function holesOf(rules: Rules, namespace: string, { effect, title, probes }: Act): readonly Hole[] {
+const holesOf = remembered((rules: Rules, namespace: string, { effect, title, probes }: Act): readonly Hole[] => {
   const requests = probes.map((probe) => requestOf(rules, namespace, probe)).filter((one) => isGated(rules, one));
   const found = requests.flatMap((request) =>
     freeParts(rules, request)
@@ -114,19 +127,27 @@ function holesOf(rules: Rules, namespace: string, { effect, title, probes }: Act
       isComplete: actor + limit === '' && !isPartial,
     };
   });
-}
+});
 
-/** Whether anybody may make the request without votes, at least for some name or field. */
-export const isFreeInPart = (rules: Rules, request: ChangeAttributes): boolean =>
-  freeParts(rules, request).some((part) => actorOf(part) === '' && part.secretType !== HELM_RELEASE);
+/** Those that anybody may send without votes, at least for some name or field. */
+export const freeInPart = (rules: Rules, namespace: string, probes: readonly Probe[]): readonly Probe[] =>
+  probesFreeIn(rules, alikeNamespace(rules, namespace, probes), probes);
 
-function freeParts(rules: Rules, request: ChangeAttributes): readonly ChangeAttributes[] {
+const probesFreeIn = remembered((rules: Rules, namespace: string, probes: readonly Probe[]) =>
+  probes.filter((probe) =>
+    freeParts(rules, requestOf(rules, namespace, probe)).some(
+      (part) => actorOf(part) === '' && part.secretType !== HELM_RELEASE,
+    ),
+  ),
+);
+
+const freeParts = remembered((rules: Rules, request: ChangeAttributes): readonly ChangeAttributes[] => {
   if (enforcer(rules, request) === undefined) return [request];
   const ofOperators = operatorEntries(rules.cluster).flatMap((entry) =>
     narrowed(request, entry).filter((part) => isAbout({ clusters: [ANY], match: [entry], exclude: [] }, part)),
   );
   return [...excludedParts(rules, request, EXCLUSIONS_COMBINED_MAX), ...ofOperators];
-}
+});
 
 /** Narrows the request by the exclusions of one policy after the other, until none demands votes. */
 function excludedParts(rules: Rules, request: ChangeAttributes, depth: number): readonly ChangeAttributes[] {

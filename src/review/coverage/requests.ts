@@ -3,6 +3,7 @@
  * patterns that every such name fits.
  */
 import { conditionalPolicies, partsOf, policyMatches } from '../../governance/match.ts';
+import { candidatePolicies } from '../../governance/matching/policy-index.ts';
 import { matchesAnyGlob, matchesGlob, pathFits } from '../../governance/pattern.ts';
 import type { Policy, Selector } from '../../governance/policy.ts';
 import { unknownChange } from '../../governance/possible-policy.ts';
@@ -49,13 +50,16 @@ export const isGated = ({ cluster }: Rules, { namespace, resource }: ChangeAttri
 
 /** The policies that demand votes for the request, be it only under their condition. */
 export const matching = (rules: Rules, request: ChangeAttributes): readonly NamedSpec[] =>
-  isGated(rules, request) ? rules.policies.filter(({ spec }) => policyMatches(spec, request)) : [];
+  isGated(rules, request)
+    ? candidatePolicies(rules.policies, request).filter(({ spec }) => policyMatches(spec, request))
+    : [];
 
 /** The first policy that demands votes for the request, whatever the content of the object. */
 export function enforcer(rules: Rules, request: ChangeAttributes): NamedSpec | undefined {
   const isEnforcing = (policy: NamedSpec): boolean =>
-    policyMatches(policy.spec, request) && conditionalPolicies([policy], request).length === 0;
-  return isGated(rules, request) ? rules.policies.find(isEnforcing) : undefined;
+    policyMatches(policy.spec, request) &&
+    (policy.spec.when === undefined || conditionalPolicies([policy], request).length === 0);
+  return isGated(rules, request) ? candidatePolicies(rules.policies, request).find(isEnforcing) : undefined;
 }
 
 /** The request, limited to the names, fields and users of the entry. Only the matcher can tell whether the entry then fits. */
@@ -96,7 +100,7 @@ function pathOverlaps(area: string, patterns: readonly string[] = []): readonly 
 
 /** The parts of the request for which some policy demands votes. */
 export function governedParts(rules: Rules, request: ChangeAttributes): readonly ChangeAttributes[] {
-  return rules.policies.flatMap(({ spec }) =>
+  return candidatePolicies(rules.policies, request).flatMap(({ spec }) =>
     spec.match
       .filter(({ namespaces = [ANY] }) => matchesAnyGlob(namespaces, request.namespace))
       .flatMap((entry) => narrowed(request, entry))

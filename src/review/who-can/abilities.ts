@@ -1,6 +1,11 @@
+import { deployersOf } from '../../governance/deployers/entries.ts';
+import { actorFits } from '../../governance/match.ts';
+import { candidatePolicies } from '../../governance/matching/policy-index.ts';
+import type { ChangeAttributes } from '../../types/change.ts';
 import { userOf, VERBS, type Permission, type Rbac, type Subject } from '../cluster/rbac.ts';
 import { BUILT_IN_WORKLOADS, startingOperations } from '../coverage/acts.ts';
-import { ANY, enforcer, EVERYBODY, requestOf, type Probe } from '../coverage/requests.ts';
+import { ANY, enforcer, EVERYBODY, requestOf, type NamedSpec, type Probe } from '../coverage/requests.ts';
+import { remembered } from '../remembered.ts';
 import type { Facts } from './facts.ts';
 
 /** The requests that start a Pod with any spec. */
@@ -54,9 +59,38 @@ export class Abilities {
     if (rules === undefined || holders.length === 0) return holders;
     const request = requestOf(rules, namespace, probe);
     if (enforcer(rules, request) === undefined) return holders;
-    return holders.filter((subject) => {
-      const groups = [EVERYBODY, subject.replace(/^Group /, '')];
-      return enforcer(rules, { ...request, user: userOf(subject) ?? ANY, groups, credential: 'token' }) === undefined;
-    });
+    const policies = candidatePolicies(rules.policies, request);
+    const sorts = sortsUnder(policies);
+    const isFree = new Map<string, boolean>();
+    return holders.filter((subject) =>
+      isFree.getOrInsertComputed(
+        sorts.getOrInsertComputed(subject, () => sortOf(policies, sentBy(subject, request))),
+        () => enforcer(rules, sentBy(subject, request)) === undefined,
+      ),
+    );
   }
 }
+
+export const abilitiesOf = remembered((facts: Facts) => new Abilities(facts));
+
+const sentBy = (subject: Subject, request: ChangeAttributes): ChangeAttributes => ({
+  ...request,
+  user: userOf(subject) ?? ANY,
+  groups: [EVERYBODY, subject.replace(/^Group /, '')],
+  credential: 'token',
+});
+
+/** The result of `sortOf` for each subject that was asked about. */
+const sortsUnder = remembered((_policies: readonly NamedSpec[]) => new Map<Subject, string>());
+
+const entriesAboutActors = remembered((policies: readonly NamedSpec[]) =>
+  policies
+    .flatMap(({ spec }) => [...spec.match, ...spec.exclude, ...deployersOf(spec)])
+    .filter(({ users, groups }) => users !== undefined || groups !== undefined),
+);
+
+/** Policies treat senders alike if the same entries name them, so the matcher is asked about only one of each sort. */
+const sortOf = (policies: readonly NamedSpec[], request: ChangeAttributes): string =>
+  entriesAboutActors(policies)
+    .map((entry) => Number(actorFits(entry, request)))
+    .join('');

@@ -9,14 +9,15 @@ import { ownerOf } from '../../governance/teams/owners.ts';
 import type { Operation } from '../../types/change.ts';
 import { nameOf } from '../cluster/objects.ts';
 import { allows, KUBELET_API, MASTERS, subjectOf, VERBS, type Subject } from '../cluster/rbac.ts';
-import { ACTS, BUILT_IN_WORKLOADS, EFFECTS, ownActs } from '../coverage/acts.ts';
+import { ALL_ACTS, EFFECTS } from '../coverage/acts.ts';
 import { isForHelm } from '../coverage/deployers.ts';
-import { isFreeInPart } from '../coverage/holes.ts';
+import { freeInPart } from '../coverage/holes.ts';
 import { knownPowers, powersText } from '../coverage/powers.ts';
 import { ANY, enforcer, operatorEntries, requestOf, type Probe } from '../coverage/requests.ts';
 import { inGroup, isOutsideNamespaces, overlaps, resourceText } from '../coverage/selectors.ts';
 import { DEFAULT_GATE_NAME } from '../cluster/configurations.ts';
-import { permissionFor, POD_STARTS, SERVER_CONTROL, type Abilities } from './abilities.ts';
+import { remembered } from '../remembered.ts';
+import { abilitiesOf, permissionFor, POD_STARTS, SERVER_CONTROL, type Abilities } from './abilities.ts';
 import type { Facts } from './facts.ts';
 import { installedWays } from './installed-ways.ts';
 import { pageWays } from './page-owners.ts';
@@ -32,7 +33,12 @@ const RELABELLING = requests(['UPDATE'], '', 'namespaces', 'namespaces/status', 
   paths: ['/metadata/labels/*'],
 }));
 
-export function directWays(facts: Facts, abilities: Abilities, namespace: string): readonly Way[] {
+const VOLUME_WRITES = requests(['UPDATE', 'DELETE'], '', 'persistentvolumes');
+const NODE_WRITES = requests(['UPDATE', 'DELETE'], '', 'nodes', 'nodes/status');
+
+/** A subject may have several of one kind, of which the first counts. */
+export function directWays(facts: Facts, namespace: string): readonly Way[] {
+  const abilities = abilitiesOf(facts);
   const { rbac, gate, chainNamespace } = facts;
   const name = gate === undefined ? DEFAULT_GATE_NAME : nameOf(gate);
   // The API server asks no webhook about these.
@@ -51,12 +57,12 @@ export function directWays(facts: Facts, abilities: Abilities, namespace: string
     ...freeHelmSecrets(facts, namespace),
     ...open({ way: 'mutator' }, rbac.holders(mutation.map(permissionFor))),
     ...mutatorBackends(facts, abilities, namespace),
-    ...privilegedPods(facts, abilities, namespace),
+    ...privilegedPods(facts).flatMap(({ place, way }) => (place === namespace ? [] : way)),
     ...open({ way: 'kubelet', needs: 'credential' }, rbac.holders([KUBELET_API])),
     ...pageWays(facts, abilities, namespace),
     ...open({ way: 'break-glass', needs: null }, onCall(facts, namespace)),
-    ...open({ way: 'volumes' }, abilities.who(requests(['UPDATE', 'DELETE'], '', 'persistentvolumes'))),
-    ...open({ way: 'nodes' }, abilities.who(requests(['UPDATE', 'DELETE'], '', 'nodes', 'nodes/status'))),
+    ...open({ way: 'volumes' }, abilities.who(VOLUME_WRITES)),
+    ...open({ way: 'nodes' }, abilities.who(NODE_WRITES)),
     ...statusReports(facts, namespace),
   ];
 }
@@ -67,10 +73,11 @@ const controllersOf = (abilities: Abilities, probes: readonly Probe[], namespace
 ];
 
 function policyHoles({ rules, rbac }: Facts, namespace: string): readonly Way[] {
-  const acts = [...ACTS, ...BUILT_IN_WORKLOADS.flatMap((kind) => ownActs(kind, ANY))];
-  return acts.flatMap(({ effect, title, probes }) => {
-    const free = probes.filter(
-      (probe) => probe.group !== MUTATOR_GROUP && isFreeInPart(rules, requestOf(rules, namespace, probe)),
+  return ALL_ACTS.flatMap(({ effect, title, probes }) => {
+    const free = freeInPart(
+      rules,
+      namespace,
+      probes.filter(({ group }) => group !== MUTATOR_GROUP),
     );
     const how = `${EFFECTS[effect]}: no policy governs ${title}`;
     return open({ way: 'policy-hole', how }, rbac.holders(free.map(permissionFor), namespace));
@@ -145,25 +152,38 @@ function mutatorBackends(
   );
 }
 
-/** Such a Pod is root on its Node, and so in every Pod there. */
-function privilegedPods({ namespaces }: Facts, abilities: Abilities, governed: string): readonly Way[] {
-  const founders = new Set(abilities.who(requests(['CREATE'], '', 'namespaces')));
-  const places = new Map<Subject, string>();
-  for (const [namespace, labels] of namespaces) {
-    if (namespace === governed) continue;
-    const isRestricted = !['', 'privileged'].includes(textAt(labels, 'pod-security.kubernetes.io/enforce'));
-    const relabellers = new Set(isRestricted ? controllersOf(abilities, RELABELLING, namespace) : []);
-    for (const subject of controllersOf(abilities, POD_STARTS, namespace))
-      if (!places.has(subject) && (!isRestricted || relabellers.has(subject)))
-        places.set(subject, isRestricted ? `${namespace}, after lifting Pod Security` : namespace);
+/** Such a Pod is root on its Node, and so in every Pod there. Each subject has its first two places, of which one may be the namespace in question. */
+const privilegedPods = remembered((facts: Facts) => {
+  const abilities = abilitiesOf(facts);
+  const found: { place: string | undefined; way: Way }[] = [];
+  const counts = new Map<Subject, number>();
+  const add = (subjects: readonly Subject[], where: string, place?: string): void => {
+    for (const subject of new Set(subjects)) {
+      const count = counts.get(subject) ?? 0;
+      if (count === 2) continue;
+      counts.set(subject, count + 1);
+      const way: Way = { subject, way: 'privileged-pod', how: `run a privileged Pod in ${where}` };
+      found.push({ place, way });
+    }
+  };
+  for (const [namespace, labels] of facts.namespaces) {
+    const starters = controllersOf(abilities, POD_STARTS, namespace);
+    if (['', 'privileged'].includes(textAt(labels, 'pod-security.kubernetes.io/enforce')))
+      add(starters, namespace, namespace);
+    else
+      add(
+        among(starters, controllersOf(abilities, RELABELLING, namespace)),
+        `${namespace}, after lifting Pod Security`,
+        namespace,
+      );
   }
-  for (const subject of abilities.who(POD_STARTS, ANY))
-    if (!places.has(subject) && founders.has(subject)) places.set(subject, 'a new namespace');
-  return [...places].map(([subject, place]) => ({
-    subject,
-    way: 'privileged-pod',
-    how: `run a privileged Pod in ${place}`,
-  }));
+  add(among(abilities.who(POD_STARTS, ANY), abilities.who(requests(['CREATE'], '', 'namespaces'))), 'a new namespace');
+  return found;
+});
+
+function among(subjects: readonly Subject[], others: readonly Subject[]): readonly Subject[] {
+  const wanted = new Set(others);
+  return subjects.filter((subject) => wanted.has(subject));
 }
 
 /** In a team's namespace, only that team can use break-glass and tickets. */

@@ -53,9 +53,12 @@ export interface Facts extends Survey {
 }
 
 export async function peopleOf(chain: ChainAccess, cluster: ClusterId): Promise<People> {
-  const bindings = await userBindings(chain.reader, cluster);
-  const orgs = await organisations(chain);
-  return { orgs, electorate: orgs, bindings, teams: await evaluateOnState(chain.reader, actingTeams) };
+  const [bindings, orgs, teams] = await Promise.all([
+    userBindings(chain.reader, cluster),
+    organisations(chain),
+    evaluateOnState(chain.reader, actingTeams),
+  ]);
+  return { orgs, electorate: orgs, bindings, teams };
 }
 
 /** The facts under the rules in force, for these namespaces. */
@@ -65,13 +68,12 @@ export async function presentFacts(
   rules: Rules & { readonly cluster: ClusterRecord },
   namespaces: readonly string[],
 ): Promise<Facts & { readonly scopes: ProvenScopes }> {
-  const facts = await readFacts(
-    kube,
-    rules,
-    await peopleOf(chain, rules.cluster.name),
-    await surveyOf(kube, namespaces),
-  );
-  return { ...facts, scopes: await gateScopesOf(chain.reader, rules.cluster) };
+  const [people, survey, scopes] = await Promise.all([
+    peopleOf(chain, rules.cluster.name),
+    surveyOf(kube, namespaces),
+    gateScopesOf(chain.reader, rules.cluster),
+  ]);
+  return { ...(await readFacts(kube, rules, people, survey)), scopes };
 }
 
 export async function readFacts(

@@ -10,6 +10,7 @@ import {
   type Rbac,
   type Subject,
 } from '../cluster/rbac.ts';
+import { remembered } from '../remembered.ts';
 import type { Way } from './ways.ts';
 
 /** What the impersonator has to do under the other name. Writes always count. */
@@ -97,7 +98,11 @@ function nodeImpersonators(rbac: Rbac, name: string | undefined, purpose: Purpos
   ];
 }
 
-function constrainedHolders(rbac: Rbac, mode: Mode, target: Target, { reads }: Purpose): readonly Subject[] {
+/** A search asks for each name that it finds, and RBAC tells few of them apart. */
+const constrainedHolders = (rbac: Rbac, mode: Mode, target: Target, { reads }: Purpose): readonly Subject[] =>
+  holdersForMode(rbac, mode, { ...target, name: target.name && rbac.distinguished(target.name) }, { reads });
+
+const holdersForMode = remembered((rbac: Rbac, mode: Mode, target: Target, { reads }: Purpose): readonly Subject[] => {
   const { resource, name, namespace } = target;
   const identity = { verbs: [`impersonate:${mode}`], group: AUTHENTICATION, resources: [resource], name };
   const isAction = (rule: PolicyRule): boolean => allowsAction(rule, mode, reads);
@@ -114,19 +119,16 @@ function constrainedHolders(rbac: Rbac, mode: Mode, target: Target, { reads }: P
       ? holder
       : [];
   });
-}
+});
 
 const hasActionVerb = ({ verbs = [] }: PolicyRule): boolean =>
   verbs.some((verb) => verb === '*' || verb.startsWith('impersonate-on:'));
 
-/** A search asks for each name that it finds, and few subjects have such verbs. */
-const candidates = new WeakMap<Rbac, readonly Subject[]>();
+/** Few subjects have such verbs. */
+const candidates = remembered((rbac: Rbac) => rbac.subjectsWith(hasActionVerb));
 
-function holdersOf(rbac: Rbac, isAction: (rule: PolicyRule) => boolean): readonly Subject[] {
-  const subjects = candidates.get(rbac) ?? rbac.subjectsWith(hasActionVerb);
-  candidates.set(rbac, subjects);
-  return subjects.filter((subject) => hasRule(rbac, subject, isAction));
-}
+const holdersOf = (rbac: Rbac, isAction: (rule: PolicyRule) => boolean): readonly Subject[] =>
+  candidates(rbac).filter((subject) => hasRule(rbac, subject, isAction));
 
 const hasRule = (rbac: Rbac, subject: Subject, isWanted: (rule: PolicyRule) => boolean): boolean =>
   rbac.grantsTo(subject).some(({ rules }) => rules.some(isWanted));

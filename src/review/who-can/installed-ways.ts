@@ -1,36 +1,46 @@
 /** The API server follows the installed webhook configuration, which lags behind the votes until somebody updates it. */
 import { confirmedEntries, hookEntryName, revokedOperators, singleEntry, withoutZone } from '../../change/index.ts';
 import { at, jsonEqual, listAt, textAt } from '../../change/json.ts';
-import { NO_ZONE } from '../../governance/scope-order.ts';
+import { coversScope, NO_ZONE } from '../../governance/scope-order.ts';
 import { isClosed } from '../../governance/zone.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { GateScope } from '../../types/zone.ts';
 import { subjectOf } from '../cluster/rbac.ts';
-import { ACTS, BUILT_IN_WORKLOADS, ownActs } from '../coverage/acts.ts';
-import { ANY, enforcer, requestOf } from '../coverage/requests.ts';
+import { ALL_ACTS } from '../coverage/acts.ts';
+import { enforcer, requestOf } from '../coverage/requests.ts';
 import { entriesOf } from '../cluster/configurations.ts';
+import { remembered } from '../remembered.ts';
 import { permissionFor } from './abilities.ts';
 import type { Facts } from './facts.ts';
 import { open, type Way } from './ways.ts';
 
-const WRITES = [...ACTS, ...BUILT_IN_WORKLOADS.flatMap((kind) => ownActs(kind, ANY))]
-  .flatMap(({ probes }) => probes)
-  .filter(({ namespace }) => namespace === undefined);
+const WRITES = ALL_ACTS.flatMap(({ probes }) => probes).filter(({ namespace }) => namespace === undefined);
 
-export function installedWays({ scopes, gate, rules, rbac, unread }: Facts, namespace: string): readonly Way[] {
-  if (scopes === undefined) return [];
+const gateOf = remembered(({ scopes, gate, unread }: Facts) => {
+  if (scopes === undefined) return undefined;
   const { required, confirmed } = scopes;
   const entry = firstEntry(entriesOf(gate));
   const installed = entry === undefined && unread.includes('webhook configurations') ? confirmed : scopeOf(entry);
+  return { entry, required, installed, isUpToDate: coversScope(installed, required) };
+});
+
+export function installedWays(facts: Facts, namespace: string): readonly Way[] {
+  const { rules, rbac } = facts;
+  const gate = gateOf(facts);
+  if (gate === undefined) return [];
+  const { entry, required, installed, isUpToDate } = gate;
   const isAsked = installed.namespaces?.includes(namespace) ?? true;
   const passes = (request: ChangeAttributes): boolean =>
     enforcer(rules, request) !== undefined &&
     (!isAsked || (isClosed(required.zone, request) && !isClosed(installed.zone, request)));
-  const writers = rbac.holders(
-    WRITES.filter((probe) => passes(requestOf(rules, namespace, probe))).map(permissionFor),
-    namespace,
-  );
+  const writers =
+    isAsked && isUpToDate
+      ? []
+      : rbac.holders(
+          WRITES.filter((probe) => passes(requestOf(rules, namespace, probe))).map(permissionFor),
+          namespace,
+        );
   const repairers = (required.zone?.recoveryUsers ?? []).map(subjectOf);
   const formerRepairers = (installed.zone?.recoveryUsers ?? [])
     .map(subjectOf)

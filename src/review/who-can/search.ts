@@ -1,13 +1,14 @@
 /** A breadth-first search from those who can change a namespace themselves to those who can act as them. */
 import { ACCOUNT_PREFIX, shortUser } from '../../governance/accounts.ts';
 import { SEE_SECRETS, CONTROL_PLANE_USERS, MASTERS, subjectOf, userOf, type Subject } from '../cluster/rbac.ts';
-import { Abilities } from './abilities.ts';
+import { remembered } from '../remembered.ts';
+import { abilitiesOf, type Abilities } from './abilities.ts';
 import { directWays } from './direct-ways.ts';
 import type { Facts } from './facts.ts';
 import { forgedRequests } from './forged-requests.ts';
 import { groupImpersonators, userImpersonators } from './impersonation.ts';
 import { standInsOf, type StandIns } from './stand-ins.ts';
-import { WAYS, type Way, type WayName } from './ways.ts';
+import { WAYS, type Proof, type Way, type WayName } from './ways.ts';
 
 /** One subject with its shortest way; of equally short ones, the most dangerous. Fields may be added, never removed. */
 export interface Answer {
@@ -46,53 +47,61 @@ const asForgery = (step: Step): Step => ({
   how: `${step.how ?? WAYS[step.way].title}, and forge records`,
 });
 
-const known = new WeakMap<Facts, Abilities>();
-
-export const abilitiesOf = (facts: Facts): Abilities => known.getOrInsertComputed(facts, () => new Abilities(facts));
-
 /** `granted`: the ways that approvals have opened. */
 export function whoCanChange(facts: Facts, namespace: string, granted: readonly Way[] = []): readonly Answer[] {
   const abilities = abilitiesOf(facts);
-  const found = new Map<Subject, Way[]>();
+  const found = new Map<Subject, Step[]>();
   const queue = [...BUILT_IN];
-  const queued = new Map<Subject, Way[]>();
-  const visit = (way: Way): void => {
-    const own = queued.get(way.subject) ?? [];
-    if (own.some(({ needs, reads }) => needs === way.needs && reads === way.reads)) return;
-    queued.set(way.subject, [...own, way]);
-    queue.push(way);
+  const queued = new Map<Subject, Step[]>();
+  const visit = (subject: Subject, step: Step): void => {
+    const own = queued.getOrInsert(subject, []);
+    if (own.some(({ needs, reads }) => needs === step.needs && reads === step.reads)) return;
+    own.push(step);
+    queue.push({ ...step, subject });
   };
   const add = (subject: Subject, step: Step): void => {
-    const [own, way] = [found.get(subject) ?? [], { ...step, subject }];
-    if (!own.some((one) => one.way === step.way)) found.set(subject, [...own, way]);
-    if (way.reads !== undefined) visit({ ...way, reads: undefined });
-    visit(way);
+    const own = found.getOrInsert(subject, []);
+    if (!own.some((one) => one.way === step.way)) own.push(step);
+    if (step.reads !== undefined) visit(subject, { ...step, reads: undefined });
+    visit(subject, step);
   };
   const addStandIns = (label = (step: Step) => step, unlisted: readonly Subject[] = []): void => {
+    // A hundred administrators have the same hundred stand-ins. Each of those is added once, for the first of the others.
+    const notAdded = new Map<StandIns, readonly Subject[]>();
     // The loop also visits what it appends.
-    for (const reached of queue) {
-      const { subject } = reached;
-      const name = shortUser(userOf(subject) ?? subject.replace('Group', 'the group'));
-      for (const { way, subjects } of standIns(abilities, reached)) {
-        const step = label(STEPS[way](name));
+    for (const { subject, needs = 'name', reads } of queue) {
+      if (needs === null) continue;
+      for (const some of sharedStandIns(abilities, subject, needs, reads)) {
+        const subjects = notAdded.get(some) ?? some.subjects;
+        if (subjects.length === 0) continue;
+        const step = label(STEPS[some.way](shortUser(userOf(subject) ?? subject.replace('Group', 'the group'))));
         for (const other of subjects) if (other !== subject && !unlisted.includes(other)) add(other, step);
+        notAdded.set(some, subjects.includes(subject) ? [subject] : []);
       }
     }
     queue.length = 0;
   };
-  for (const way of [...directWays(facts, abilities, namespace), ...granted].sort(byDanger)) add(way.subject, way);
+  for (const way of [...directWays(facts, namespace), ...granted].sort(byDanger)) add(way.subject, way);
   addStandIns();
   // Many can read the webhook's secret. That comes last, so that it hides no longer way to change the namespace.
-  const { ways, unlisted } = forgedRequests(facts);
+  const { ways, unlisted } = forgeriesOf(facts);
   for (const way of ways) add(way.subject, way);
-  for (const subject of unlisted) visit({ subject, way: 'forged-request' });
+  for (const subject of unlisted) visit(subject, { way: 'forged-request' });
   addStandIns(asForgery, unlisted);
-  return [...found.values()].map(answerOf).sort((a, b) => byDanger(a, b) || (a.subject < b.subject ? -1 : 1));
+  return [...found].map(answerOf).sort((a, b) => byDanger(a, b) || (a.subject < b.subject ? -1 : 1));
 }
 
+const forgeriesOf = remembered(forgedRequests);
+
+const shared = remembered((_abilities: Abilities, some: StandIns) => some);
+
+/** They are the same for every namespace. Equal lists are one object. */
+const sharedStandIns = remembered((abilities: Abilities, subject: Subject, needs: Proof, reads: Way['reads']) =>
+  standIns(abilities, subject, needs, reads).map((some) => shared(abilities, some)),
+);
+
 /** With `reads`, only the impersonators: the search visits the subject without it too. */
-function standIns(abilities: Abilities, { subject, needs = 'name', reads }: Way): readonly StandIns[] {
-  if (needs === null) return [];
+function standIns(abilities: Abilities, subject: Subject, needs: Proof, reads: Way['reads']): readonly StandIns[] {
   const [user, group] = [userOf(subject), subject.slice('Group '.length)];
   if (user !== undefined && reads === undefined) return standInsOf(abilities, user, needs);
   if (user !== undefined)
@@ -106,8 +115,8 @@ function standIns(abilities: Abilities, { subject, needs = 'name', reads }: Way)
   ];
 }
 
-function answerOf([first, ...others]: readonly Way[]): Answer {
-  const { subject, way, how = WAYS[way].title, remedy: usual = WAYS[way].remedy } = first as Way;
+function answerOf([subject, [first, ...others]]: readonly [Subject, readonly Step[]]): Answer {
+  const { way, how = WAYS[way].title, remedy: usual = WAYS[way].remedy } = first as Step;
   // RBAC cannot take anything from this group.
   const remedy = subject === MASTERS ? 'lock its credentials away' : usual;
   return { subject, way, how, remedy, otherWays: others.map((other) => other.way) };

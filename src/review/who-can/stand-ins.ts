@@ -13,6 +13,7 @@ import {
   type Subject,
 } from '../cluster/rbac.ts';
 import type { Probe } from '../coverage/requests.ts';
+import { remembered } from '../remembered.ts';
 import { Abilities, POD_CONTROL } from './abilities.ts';
 import { exact, userImpersonators } from './impersonation.ts';
 import type { Proof } from './ways.ts';
@@ -78,17 +79,15 @@ function secretReaders(abilities: Abilities, user: string, namespace: string): r
 }
 
 /** Those who can give themselves a role that they do not have; for '', in the whole cluster. */
-export function escalators(abilities: Abilities, namespace: string): readonly Subject[] {
+export const escalators = remembered((abilities: Abilities, namespace: string): readonly Subject[] => {
   const resources = namespace === '' ? ['clusterroles'] : ['clusterroles', 'roles'];
   const permission = { verbs: ['bind', 'escalate'], group: RBAC_GROUP, resources };
   const isEscalating = (rule: PolicyRule): boolean => allows([rule], permission) && !bindsOnlyView(rule);
   return abilities
     .who(namespace === '' ? CLUSTER_BINDING : BINDING, namespace)
     .filter((subject) => abilities.rbac.grantsTo(subject, namespace).some(({ rules }) => rules.some(isEscalating)));
-}
+});
 
-function certificateIssuers(abilities: Abilities): readonly Subject[] {
-  return abilities
-    .who(APPROVAL)
-    .filter((subject) => CLIENT_SIGNERS.some((signer) => abilities.rbac.may(subject, signer)));
-}
+const certificateIssuers = remembered((abilities: Abilities): readonly Subject[] =>
+  abilities.who(APPROVAL).filter((subject) => CLIENT_SIGNERS.some((signer) => abilities.rbac.may(subject, signer))),
+);

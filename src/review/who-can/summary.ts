@@ -4,9 +4,10 @@ import { firstOf, someOf } from '../../codec/english.ts';
 import { matchesGlob } from '../../governance/pattern.ts';
 import { when } from '../configuration/change-review.ts';
 import { distinct } from '../coverage/selectors.ts';
+import { abilitiesOf } from './abilities.ts';
 import type { Facts } from './facts.ts';
 import { ownersText, pageAnswers, powerText } from './page-owners.ts';
-import { abilitiesOf, whoCanChange } from './search.ts';
+import { whoCanChange } from './search.ts';
 import { WAYS, type WayName } from './ways.ts';
 
 /** In one line. The command `who-can` lists all. */
@@ -30,7 +31,10 @@ export function summaryLines(facts: Facts, patterns: readonly string[]): readonl
     const byWay = Map.groupBy(whoCanChange(facts, namespace), ({ way }) => way);
     const lines = [...byWay].map(
       ([way, rows]) =>
-        `  ${WAYS[way].title}: ${firstOf(distinct(rows.map(({ subject }) => subject)), SUBJECTS_MAX).join(', ')}`,
+        `  ${WAYS[way].title}: ${firstOf(
+          rows.map(({ subject }) => subject),
+          SUBJECTS_MAX,
+        ).join(', ')}`,
     );
     const pages = pageAnswers(facts, abilitiesOf(facts), namespace).flatMap((page) => [
       `  the owners of ${page.url}: ${ownersText(page)}`,

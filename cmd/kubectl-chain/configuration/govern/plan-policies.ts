@@ -177,8 +177,9 @@ async function withCovers(
   { cover = [] }: GovernOptions,
 ): Promise<readonly Named[]> {
   const result: Named[] = [];
+  const rules = { cluster, policies: [...others, ...drafts] };
   for (const policy of drafts) {
-    const ways = await waysIn(kube, { cluster, policies: [...others, ...drafts] }, [policy.name]);
+    const ways = await waysIn(kube, rules, [policy.name]);
     const covered = ways.filter(({ name }) => cover.includes(name) || cover.includes('all'));
     const shown =
       isBrief === true ? ways.filter((way) => covered.includes(way) || !USUAL_WAYS.includes(way.name)) : ways;

@@ -18,11 +18,13 @@ import { grantedWays, rightRows } from '../../../../src/review/who-can/right-row
 import { rightsTable } from './rights-table.ts';
 import { pageAnswers } from '../../../../src/review/who-can/page-owners.ts';
 import { pageLines } from './page-lines.ts';
-import { abilitiesOf, whoCanChange, type Answer } from '../../../../src/review/who-can/search.ts';
+import { abilitiesOf } from '../../../../src/review/who-can/abilities.ts';
+import { whoCanChange, type Answer } from '../../../../src/review/who-can/search.ts';
 import { SHARED_KEYS_UNSEEN, sharedVoterWarnings } from '../../../../src/review/who-can/shared-voters.ts';
 import { NEVER_SEEN, unreadLines } from '../../../../src/review/who-can/summary.ts';
 import { pipelineWarnings } from '../../../../src/review/who-can/with-pipeline.ts';
 import { ownKeyIds } from '../chain/own-keys.ts';
+import { policiesIn } from '../../../../src/governance/matching/policy-index.ts';
 import { committeeIds, withStepIns } from '../../../../src/governance/teams/roster.ts';
 import { stepInsOf } from '../../../../src/modules/committee/teams.ts';
 import { ownershipOf } from '../../../../src/review/who-can/ownership.ts';
@@ -66,7 +68,7 @@ export async function whoCan(terminal: Terminal, [word]: readonly string[], opti
     if (isForPerson) for (const page of pages) answer(terminal, '', ...pageLines(page));
     const covered = coveredNamespaces(rules);
     const { orgs, shared } = await votersOf(session);
-    const policies = rules.policies.filter(
+    const policies = policiesIn(rules.policies, namespace).filter(
       (policy) => overlaps(namespace, coveredNamespaces({ ...rules, policies: [policy] })).length > 0,
     );
     const withPipeline = pipelineWarnings({ ...staff, teams: withStepIns(staff.teams, stepIns, staff.orgs), policies });
