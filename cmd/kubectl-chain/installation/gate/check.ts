@@ -24,7 +24,8 @@ import {
   organisations,
   registeredClusters,
 } from '../../../../src/review/chain/state-documents.ts';
-import { KubeApi } from '../../core/cluster/kube-api.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { JointLists } from '../../core/coverage/joint-lists.ts';
 import { listerOf } from '../../../../src/review/cluster/list-of.ts';
 import { coveredNamespaces } from '../../../../src/review/coverage/holes.ts';
 import { presentFacts } from '../../../../src/review/who-can/facts.ts';
@@ -87,10 +88,11 @@ const itemView: View<ItemJson> = {
 export async function check(terminal: Terminal, words: readonly string[], options: ListOptions): Promise<number> {
   const wanted = words.join(' ').replace(/^(layer|item)\//, '');
   const code = await withReadSession(terminal, options, async (session) => {
-    if (Object.hasOwn(SETTINGS_OF, wanted)) return checkItem(session, wanted, options);
-    const layers = await layersOf(session, options);
-    if (wanted !== '') return checkLayer(terminal, layers, wanted, options);
-    const items = await checklistOf(session);
+    const kube = new JointLists(terminal, options);
+    kube.readOnce();
+    if (Object.hasOwn(SETTINGS_OF, wanted)) return checkItem(session, kube, wanted, options);
+    if (wanted !== '') return checkLayer(terminal, await layersOf(session, kube), wanted, options);
+    const [layers, items] = await Promise.all([layersOf(session, kube), checklistOf(session, kube)]);
     const asksForTable = options.output !== undefined || options.headers === false || options.sortBy !== undefined;
     if (terminal.isStdoutTerminal && !asksForTable) answer(terminal, ...checkScreen(layers, items, terminal.nowMs()));
     else await printLayers(terminal, options, layers, items);
@@ -115,9 +117,9 @@ async function checkLayer(
 }
 
 /** Returns 1 unless the item has been seen to work. */
-async function checkItem(session: Session, wanted: string, options: ListOptions): Promise<number> {
+async function checkItem(session: Session, kube: KubeApi, wanted: string, options: ListOptions): Promise<number> {
   const { terminal } = session;
-  const items = await checklistOf(session);
+  const items = await checklistOf(session, kube);
   const item = items?.find(({ name }) => name === wanted);
   if (item === undefined)
     throw usageError(
@@ -162,12 +164,12 @@ async function printLayers(
 }
 
 /** Empty for several companies, each of which runs its node in its own way. */
-async function checklistOf(session: Session): Promise<readonly Item[] | undefined> {
+async function checklistOf(session: Session, kube: KubeApi): Promise<readonly Item[] | undefined> {
   const { terminal, options, reader } = session;
   const [sole, ...others] = await organisations(session);
   if (sole === undefined || others.length > 0) return [];
   const { chainNamespace: namespace = options.chainNamespace ?? 'chain' } = await clusterOf(session);
-  const [kube, replicas] = [new KubeApi(terminal, options), await votedReplicas(reader)];
+  const replicas = await votedReplicas(reader);
   return readChecklist(sole.name, { kube, session, nowMs: terminal.nowMs(), namespace, replicas });
 }
 
@@ -180,7 +182,7 @@ function layerText(layer: LayerJson): string {
   ]);
 }
 
-async function layersOf(session: Session, options: ListOptions): Promise<readonly Layer[]> {
+async function layersOf(session: Session, kube: KubeApi): Promise<readonly Layer[]> {
   const record = await clusterOf(session);
   const [guardName, formerName] = [expectedHooksKey(record.name), formerOperatorsKey(record.name)];
   const { values } = await session.reader.state([guardName, formerName]);
@@ -192,8 +194,6 @@ async function layersOf(session: Session, options: ListOptions): Promise<readonl
     .flatMap(({ status }) => clusterReports(status))
     .filter(({ cluster, org }) => cluster === record.name && (record.observers as readonly string[]).includes(org));
   const naming = namingOf(0, (await registeredClusters(session.reader)).length);
-  const kube = new KubeApi(session.terminal, options);
-  kube.readOnce();
   const list = listerOf(kube);
   const policies = await policiesInForce(session);
   const rules = { cluster: record, policies };
@@ -202,16 +202,26 @@ async function layersOf(session: Session, options: ListOptions): Promise<readonl
   const { scopes, pages = [] } = facts;
   const orgs = await organisations(session);
   const company = { chain: session.chain.genesisHash, orgs, own: await ownAmong(session, orgs), policies, pages };
+  const [hooks, ofPolicies, brakes, ofPages, drivers, templates, guards, findings] = await Promise.all([
+    hookLayers(list, record, { guard, operators, scopes }, validators),
+    policyLayers(session, kube, rules),
+    brakeLayers(session),
+    pageLayers(company, session.terminal.env),
+    driverLayer(list, record, policies),
+    templateLayer(list, new MutatorReports(reports, observersNeeded(validators, record))),
+    guardLayers(kube, record),
+    openFindings(session.reader, [record.name]),
+  ]);
   const layers = [
-    ...(await hookLayers(list, record, { guard, operators, scopes }, validators)),
+    ...hooks,
     ...zoneLayers(record, scopes),
-    ...(await policyLayers(session, kube, record, policies)),
-    ...(await brakeLayers(session)),
+    ...ofPolicies,
+    ...brakes,
     ...directoryLayers(orgs, session.terminal.nowMs()),
-    ...(await pageLayers(company, session.terminal.env)),
+    ...ofPages,
     ...observerLayers(record, guard, validators, reports),
-    await driverLayer(list, record, policies),
-    await templateLayer(list, new MutatorReports(reports, observersNeeded(validators, record))),
+    drivers,
+    templates,
     ...controllerLayers(facts),
     ...whoCanLayers(facts, covered),
     ...rbacLayers(
@@ -220,8 +230,8 @@ async function layersOf(session: Session, options: ListOptions): Promise<readonl
       policies,
       facts.people.bindings.map(({ user }) => user),
     ),
-    ...(await guardLayers(kube, record)),
-    findingsLayer(await openFindings(session.reader, [record.name]), naming),
+    ...guards,
+    findingsLayer(findings, naming),
   ];
   const statuses = everyStatus(answers).filter((status) => textAt(status, 'cluster', 'name') === record.name);
   return [...layers, ...reportLayers(layers, record.name, statuses, reports, naming)];

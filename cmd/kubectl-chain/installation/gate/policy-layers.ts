@@ -3,7 +3,6 @@ import { command, joined, plainText, say, type Text } from '../../../../src/text
 import { counted, someOf } from '../../../../src/codec/english.ts';
 import { at } from '../../../../src/change/json.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
-import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { readStaff } from '../../../../src/review/chain/staff.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
@@ -25,10 +24,9 @@ import { withProblems, type Layer } from './layer.ts';
 export async function policyLayers(
   session: Session,
   kube: KubeApi,
-  cluster: ClusterRecord,
-  policies: readonly Policy[],
+  rules: Rules & { readonly policies: readonly Policy[] },
 ): Promise<readonly Layer[]> {
-  const rules = { cluster, policies };
+  const { policies } = rules;
   const covered = coveredNamespaces(rules);
   const staff = { ...(await readStaff(session)), policies };
   const layers = await Promise.all([
