@@ -46,6 +46,8 @@ const PLANS: ReadonlyMap<string, ReadPlan> = new Map([
   ['proposals', basicKeys],
   ['show', basicKeys],
   ['audit', auditKeys],
+  ['check', reviewKeys()],
+  ['who-can', reviewKeys()],
 ]);
 
 export interface PlannedCommand {
