@@ -82,8 +82,8 @@ export function beginExecution(
 /** The transactions of a block, as they are executed. */
 export interface RunningBlock {
   /** If the transaction is not allowed in the block, nothing of it remains. `onDropped` then throws if that makes the whole block invalid. */
-  add(tx: DecodedTransaction, onDropped: (error: unknown) => void): ExecutedTx | undefined;
-  end(): ExecutedTxs;
+  readonly add: (tx: DecodedTransaction, onDropped: (error: unknown) => void) => ExecutedTx | undefined;
+  readonly end: () => ExecutedTxs;
 }
 
 /** Runs a block. It first does the work that depends only on time, such as ending overdue proposals. */
