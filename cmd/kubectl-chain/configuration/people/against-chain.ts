@@ -1,5 +1,6 @@
 /** The mistakes of a file of people that only the chain shows. The chain would refuse most of them too, but without a line. */
 import { keyMaterialOf } from '../../../../src/codec/ssh-key.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { committeeOf } from '../../../../src/governance/electors.ts';
 import { hasOnlyPasskey, isPage } from '../../../../src/governance/members/passkeys.ts';
 import { idOf, namesIn } from '../../../../src/governance/teams/roster.ts';
@@ -75,7 +76,8 @@ function keyProblem({ name, key }: ListedPerson, { org, orgs }: PresentPeople): 
     if (holder !== undefined)
       return `this key is registered for ${owner}/${holder.name}, and a member cannot be renamed`;
   }
-  return undefined;
+  // This takes a millisecond, and the chain has checked the keys of its members.
+  return key === PASSKEY || nativeBackend.isRegistrableKey(key) ? undefined : 'this is not a valid public key';
 }
 
 /** The committee and the teams must still be able to vote after these changes. */

@@ -5,7 +5,6 @@ import { openMemberDescriptor, type MemberDescriptor } from '../../../../src/cli
 import { canonicalJson } from '../../../../src/codec/index.ts';
 import { keyMaterialOf } from '../../../../src/codec/ssh-key.ts';
 import { chatNameProblem } from '../../../../src/config/chat-name.ts';
-import { nativeBackend } from '../../../../src/crypto/index.ts';
 import type { FileDocument } from '../../../../src/files/documents.ts';
 import { refuseWildcard } from '../../../../src/review/cluster/user-names.ts';
 import { POWERS } from '../../../../src/review/configuration/committee/review-member.ts';
@@ -112,10 +111,7 @@ async function readPerson(reading: Reading, at: Path, entry: unknown): Promise<r
   const publicKey = keyText === PASSKEY ? PASSKEY : memberPublicKey.safeParse(keyText).data;
   const descriptor = keyText && !publicKey ? await descriptorAt(reading, [...at, 'key'], keyText) : undefined;
   const key = publicKey ?? descriptor?.member.key;
-  if (key !== undefined && key !== PASSKEY) {
-    mistakes.once([...at, 'key'], `key ${keyMaterialOf(key)}`, 'this key');
-    if (!nativeBackend.isRegistrableKey(key)) mistakes.add([...at, 'key'], 'this is not a valid public key');
-  }
+  if (key !== undefined && key !== PASSKEY) mistakes.once([...at, 'key'], `key ${keyMaterialOf(key)}`, 'this key');
   if (descriptor !== undefined && name !== undefined && descriptor.member.name !== name)
     mistakes.add([...at, 'key'], `this is the descriptor of ${descriptor.member.name}, not of ${name}`);
 

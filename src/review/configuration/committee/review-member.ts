@@ -84,7 +84,7 @@ export async function reviewMember(
   const review =
     own === undefined ? compared : withRemarks(compared, seatEffects(staff.orgs, own, inForce, after, all));
   const isLeaving = context.isPending && inForce !== undefined && after === undefined;
-  return isLeaving ? withRemarks(review, await removalRemarks(context.sources, org, name)) : review;
+  return isLeaving ? withRemarks(review, await removalRemarks(context.sources, [{ org, member: name }])) : review;
 }
 
 /** Voters must know whose word the freeze is: only they can tell who the thief is. */

@@ -143,7 +143,7 @@ async function pendingRemarks(
     orgs.flatMap(committeeOf).map(({ name }) => name),
   );
   const isCommitteeTouched = missingIn(seats, seated).length > 0 || all.some(({ type }) => type === 'committee-put');
-  let remarks: PartialReview = {
+  const remarks: PartialReview = {
     weakenings: await mappingWeakenings(sources, mapped),
     warnings: [
       ...(await returnWarnings(context, covered)),
@@ -153,10 +153,9 @@ async function pendingRemarks(
       ...mapped.flatMap(({ user, member }) => (member === null ? [] : (userNameWarning(user) ?? []))),
     ],
   };
-  for (const change of covered)
-    if (change.type === 'member-delete')
-      remarks = withRemarks(remarks, await removalRemarks(sources, change.org, change.name));
-  return { ...remarks, warnings: [...new Set(remarks.warnings)] };
+  const leavers = covered.flatMap((one) => (one.type === 'member-delete' ? { org: one.org, member: one.name } : []));
+  const whole = leavers.length === 0 ? remarks : withRemarks(remarks, await removalRemarks(sources, leavers));
+  return { ...whole, warnings: [...new Set(whole.warnings)] };
 }
 
 function proposed(change: PeopleChange) {

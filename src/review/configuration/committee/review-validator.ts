@@ -136,7 +136,7 @@ export async function reviewRemoval(
       notes: when(joiner === undefined, SUPERSEDES),
     }),
   });
-  const remarks = shrinks ? await removalRemarks(context.sources, org) : {};
+  const remarks = shrinks ? await removalRemarks(context.sources, [{ org }]) : {};
   return withRemarks(review, remarks);
 }
 

@@ -1,6 +1,8 @@
 import { anyOf } from '../../../codec/english.ts';
+import type { Person } from '../../../governance/author.ts';
 import { hasCommittee, voters } from '../../../governance/electors.ts';
-import { idOf, namesIn } from '../../../governance/teams/roster.ts';
+import type { PolicySpec } from '../../../governance/policy.ts';
+import { idOf, namesIn, rosterOf, voterIds } from '../../../governance/teams/roster.ts';
 import { approvableTest, frozenPolicies, possibleAuthors } from '../../../governance/teams/staffing.ts';
 import type { Organisation } from '../../../types/chain.ts';
 import type { ConfigChange } from '../../../types/config-change.ts';
@@ -14,11 +16,12 @@ export const policiesNaming = (policies: Staff['policies'], name: string): Staff
 /** Whose changes could not be approved for lack of named approvers. */
 export function staffingWarnings({ orgs, teams, policies }: Staff): readonly string[] {
   const frozen = frozenPolicies(policies, orgs, teams);
+  const authors = possibleAuthors(orgs);
+  // All namespaces of a team have the same requirement.
+  const answers = new Map<string, readonly string[]>();
   return policies.flatMap(({ name, spec: { require } }) => {
     if (require.approvers === undefined) return [];
-    const isApprovable = approvableTest(require, orgs, teams);
-    const authors = possibleAuthors(orgs);
-    const blocked = authors.filter((author) => !isApprovable(author)).map(idOf);
+    const blocked = answers.getOrInsertComputed(JSON.stringify(require), () => blockedAuthors(require, orgs, teams));
     if (blocked.length === authors.length) return [`policy ${name} would have too few approvers for any change`];
     if (frozen.includes(name))
       return [`policy ${name} cannot be met until a vote replaces the frozen keys of its approvers`];
@@ -26,6 +29,22 @@ export function staffingWarnings({ orgs, teams, policies }: Staff): readonly str
       ? []
       : [`policy ${name} has too few approvers for a change by ${anyOf(blocked)}: somebody else must propose it`];
   });
+}
+
+/**
+ * One count reads every member, so a count for each author would take seconds in a large company. Authors whom the requirement does not name differ only
+ * in their organisation and in whether they vote, so one of them answers for all the others.
+ */
+function blockedAuthors(require: PolicySpec['require'], orgs: Staff['orgs'], teams: Staff['teams']): readonly string[] {
+  const isApprovable = approvableTest(require, orgs, teams);
+  const named = new Set(rosterOf([require], orgs, teams).flatMap(({ members }) => members));
+  const voting = new Set(voterIds(orgs));
+  const kindOf = (author: Person): string =>
+    named.has(idOf(author)) ? idOf(author) : `${voting.has(idOf(author)) ? 'voter' : 'pipeline'} of ${author.org}`;
+  const answers = new Map<string, boolean>();
+  return possibleAuthors(orgs)
+    .filter((author) => !answers.getOrInsertComputed(kindOf(author), () => isApprovable(author)))
+    .map(idOf);
 }
 
 /** The people after these changes, if the chain accepts them. */

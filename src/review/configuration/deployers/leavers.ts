@@ -18,10 +18,17 @@ const isUnmappedPerson = ({ user, bindings, formerBindings }: NamedDeployer): bo
 const unmappedWarning = (one: NamedDeployer): string =>
   `${one.name} is not mapped to a member, and so stays a deployer of policy ${one.policy.name} even after leaving. Map the user with kubectl chain propose binding, or run ${removalCommand(one)}`;
 
-/** Without `member`, the whole organisation leaves. */
-export async function removalRemarks(sources: ChainAccess, org: string, member?: string): Promise<Remarks> {
-  const isOwn = (binding: UserBinding): boolean =>
-    binding.org === org && binding.member !== null && binding.member === (member ?? binding.member);
+interface Leaver {
+  readonly org: string;
+  /** Without it, the whole organisation leaves. */
+  readonly member?: string;
+}
+
+const belongsTo = (binding: UserBinding, { org, member }: Leaver): boolean =>
+  binding.org === org && binding.member !== null && binding.member === (member ?? binding.member);
+
+export async function removalRemarks(sources: ChainAccess, leavers: readonly Leaver[]): Promise<Remarks> {
+  const isOwn = (binding: UserBinding): boolean => leavers.some((leaver) => belongsTo(binding, leaver));
   const [policies, clusters, deployers] = await Promise.all([
     policiesInForce(sources),
     clusterRecords(sources.reader),
@@ -45,7 +52,9 @@ export async function removalRemarks(sources: ChainAccess, org: string, member?:
     );
   });
   // A member without a user may be one of these.
-  const unknown = own.length + leaving.length === 0 ? deployers.filter(isUnmappedPerson) : [];
+  const known = [...own, ...leaving.flatMap((one) => [...one.bindings, ...one.formerBindings])];
+  const isEachKnown = leavers.every((leaver) => known.some((binding) => belongsTo(binding, leaver)));
+  const unknown = isEachKnown ? [] : deployers.filter(isUnmappedPerson);
   return {
     warnings: distinct([...exempt, ...unknown.map(unmappedWarning)]),
     notes: distinct(

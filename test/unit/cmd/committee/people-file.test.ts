@@ -1,8 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { payloadOf, withVotedNames } from '../../../../src/notify/payload.ts';
+import type { FakeTransport } from '../../client/fake-node.ts';
 import { signerOf } from '../../state-machine/test-chain.ts';
 import { CLUSTER_WIDE } from '../../modules/committee/two-teams.ts';
 import { cleanUp } from '../fake-terminal.ts';
@@ -81,6 +83,32 @@ test('a file that is too large for one proposal takes two, and removes nobody be
   expect(chain.app.organisation(chain.genesis.orgs[0]!.name)?.committee).toContain('eve');
   expect(await decide(...saved())).not.toContain('do not fit');
   expect((await check()).code).toBe(0);
+});
+
+test('thirty leavers take no more requests than three, and only the keys of those who join are examined', async () => {
+  const { world, people, add, drop, saved, decide, propose, check } = await withFile();
+  add(30);
+  await decide(...saved());
+  const { asked } = world.transport as FakeTransport;
+  async function requestsFor(leavers: number): Promise<number> {
+    for (let i = 0; i < leavers; i++) drop(`person-${String(i).padStart(3, '0')}`);
+    const before = asked.length;
+    const { out, err } = await propose(...saved(), '--dry-run');
+    expect(out + err).toContain(`${leavers} people leave`);
+    return asked.length - before;
+  }
+  const few = await requestsFor(3);
+  expect(await requestsFor(30)).toBeLessThanOrEqual(few);
+
+  const examined = vi.spyOn(nativeBackend, 'isRegistrableKey');
+  onTestFinished(() => examined.mockRestore());
+  const timesExamined = (key: string): number => examined.mock.calls.filter(([one]) => one === key).length;
+  people.people.push(person('ian'));
+  await world.run('members', 'export', '--org=alpha');
+  const forGenesis = timesExamined(keyOf('bob'));
+  examined.mockClear();
+  await check();
+  expect([timesExamined(keyOf('bob')), timesExamined(keyOf('ian'))]).toEqual([forGenesis, 1]);
 });
 
 test('every mistake is reported at once with its line, and no key is needed for that', async () => {
