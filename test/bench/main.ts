@@ -14,6 +14,7 @@ const benches: Readonly<Record<string, () => Promise<(args: readonly string[]) =
   store: async () => (await import('./store/store.ts')).benchStore,
   release: async () => (await import('./release.ts')).benchRelease,
   cli: async () => (await import('./cli/cli.ts')).benchCli,
+  daily: async () => (await import('./daily/daily.ts')).benchDaily,
   'who-can': async () => (await import('./who-can.ts')).benchWhoCan,
 };
 

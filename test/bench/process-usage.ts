@@ -1,9 +1,13 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 /** USER_HZ of every Linux that Node.js runs on. */
 const TICKS_PER_SECOND = 100;
 const BLOCK_BYTES = 512;
+const IDLE_TURN_MS = 1_000;
+const IDLE_TURNS_MAX = 60;
+const IDLE_CPU_SHARE = 0.1;
 
 /** Processor time, user and system, that these processes have used so far, in ms. Says more than a clock on a machine with neighbours. */
 export function cpuMs(pids: readonly number[]): number {
@@ -13,6 +17,15 @@ export function cpuMs(pids: readonly number[]): number {
 /** The same for the children of this process that have ended, and for theirs. */
 export function endedChildrenCpuMs(): number {
   return ticksOf(process.pid, 13) * (1_000 / TICKS_PER_SECOND);
+}
+
+/** What the nodes do after a command, such as observing, counts for it, and must not slow down the next one. */
+export async function untilIdle(nodes: readonly number[]): Promise<void> {
+  for (let turn = 0; turn < IDLE_TURNS_MAX; turn += 1) {
+    const beforeMs = cpuMs(nodes);
+    await sleep(IDLE_TURN_MS);
+    if (cpuMs(nodes) - beforeMs < IDLE_CPU_SHARE * IDLE_TURN_MS * nodes.length) return;
+  }
 }
 
 function ticksOf(pid: number, field = 11): number {

@@ -1,13 +1,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { COMPANY } from '../../tools/playground/organisations.ts';
 import type { Playground } from '../../tools/playground/playground.ts';
 import { startGate, type Gate, type Subject } from './admission/subjects.ts';
 import { print, quantile } from './figure.ts';
-import { cpuMs, endedChildrenCpuMs } from './process-usage.ts';
+import { cpuMs, endedChildrenCpuMs, untilIdle } from './process-usage.ts';
 
 const GOVERNED = COMPANY.governed;
 const UNGOVERNED = 'sandbox';
@@ -15,9 +14,6 @@ const ACTS = ['create', 'update'] as const;
 /** Of the objects. kubectl takes several times as long to compute a patch as a create takes in all. */
 const SHARES = { create: 1, update: 0.1 };
 const PROFILES = ['default', 'single'] as const;
-const IDLE_TURN_MS = 1_000;
-const IDLE_TURNS_MAX = 60;
-const IDLE_CPU_SHARE = 0.1;
 
 /** In ms, by metric. */
 type Times = Record<string, number>;
@@ -142,15 +138,6 @@ async function release(playground: Playground, which: Release): Promise<Times> {
   await timed('apply ungoverned', apply(manifest(UNGOVERNED, which)));
   process.stderr.write(`${JSON.stringify(times)}\n`);
   return times;
-}
-
-/** What the nodes do after a command, such as observing, counts for it, and must not slow down the next one. */
-async function untilIdle(nodes: readonly number[]): Promise<void> {
-  for (let turn = 0; turn < IDLE_TURNS_MAX; turn += 1) {
-    const beforeMs = cpuMs(nodes);
-    await sleep(IDLE_TURN_MS);
-    if (cpuMs(nodes) - beforeMs < IDLE_CPU_SHARE * IDLE_TURN_MS * nodes.length) return;
-  }
 }
 
 function report(subjects: ReadonlyMap<Subject, readonly Times[]>): void {

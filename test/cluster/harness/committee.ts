@@ -52,7 +52,7 @@ export class Committee {
   readonly reader: ChainReader;
   readonly #chain: Hash;
   readonly #deliver: NonNullable<Patience['deliver']>;
-  readonly #members: ReadonlyMap<string, { readonly org: OrgId; readonly signer: Signer }>;
+  readonly #members: Map<string, { readonly org: OrgId; readonly signer: Signer }>;
   /** Number of changes of each proposal when it was last seen, so that one request is mostly enough. */
   readonly #changeCounts = new Map<number, number>();
 
@@ -83,6 +83,11 @@ export class Committee {
 
   get people(): readonly string[] {
     return [...this.#members.keys()];
+  }
+
+  /** Lets somebody sign who was not a founder. */
+  addPerson(person: string, org: OrgId, signer: Signer): void {
+    this.#members.set(person, { org, signer });
   }
 
   /** Signs and submits; resolves with the result of the quorum. */
