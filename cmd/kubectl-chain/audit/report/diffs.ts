@@ -1,6 +1,6 @@
 import { recordOf } from '../../../../src/client/answer.ts';
 import type { Finding, FoundObject } from '../../../../src/modules/findings/types.ts';
-import { mapConcurrently } from '../../../../src/review/chain/concurrency.ts';
+import { mapConcurrently, READ_AT_ONCE_MAX } from '../../../../src/review/chain/concurrency.ts';
 import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { diffOrReason } from '../../../../src/review/records/bodies.ts';
@@ -9,8 +9,6 @@ import { findingById } from '../../../../src/review/ratification/findings.ts';
 import { foundContents } from '../findings/found-content.ts';
 import { objectKeyOf } from '../history/approvals/bypasses.ts';
 import type { Row } from './row.ts';
-
-const BODIES_AT_ONCE = 4;
 
 export const hasContent = ({ bodyHash, erased }: Row): boolean => bodyHash !== '' && !erased;
 
@@ -23,7 +21,7 @@ export async function diffsOf(
   if (identity === undefined) return rows.map(() => null);
   const leaves = await session.reader.leaves([...new Set(rows.map(({ record }) => record ?? 0))]);
   const findings = new Map<Row['record'], Promise<Finding>>();
-  return mapConcurrently(rows, BODIES_AT_ONCE, async ({ record, cluster, finding: id, bypass }) => {
+  return mapConcurrently(rows, READ_AT_ONCE_MAX, async ({ record, cluster, finding: id, bypass }) => {
     if (id !== undefined && bypass !== undefined) {
       const finding = findings.get(record) ?? wholeFinding(session, cluster, id);
       findings.set(record, finding);
