@@ -49,8 +49,8 @@ interface Listed {
 export async function earlierObjections(others: OtherProposals, focus: Focus, nowMs: number): Promise<Remark[]> {
   const ours = [...focus.changes.map(({ change }) => comparableChange(change)), ...focus.config.map(comparableConfig)];
   if (ours.length === 0) return [];
-  const { searched, gaveUp } = await search(others, focus, nowMs);
-  const candidates = searched.filter(({ id, cluster }) => cluster === focus.cluster && !focus.own.includes(id));
+  const { searched, gaveUp, readAll } = await search(others, focus, nowMs);
+  const isCandidate = ({ id, cluster }: Proposal): boolean => cluster === focus.cluster && !focus.own.includes(id);
   const byId = new Map(searched.map((proposal) => [proposal.id, proposal]));
   // The parts of a release are decided together, so a ballot on one of them is about all.
   const ballotsOn = ({ id, release }: Proposal) =>
@@ -59,12 +59,14 @@ export async function earlierObjections(others: OtherProposals, focus: Focus, no
       .flatMap((proposal) => currentVotes(proposal).flatMap((vote) => (isObjection(vote) ? { proposal, vote } : [])));
   const opposed = await listed(
     others,
-    candidates.filter((one) => ballotsOn(one).length > 0),
+    searched.filter((one) => isCandidate(one) && ballotsOn(one).length > 0),
   );
   const found = opposed.flatMap(({ proposal, changes = [] }) =>
     matchesOf(ours, changes).flatMap((match) => ballotsOn(proposal).map((ballot) => ({ ...match, ...ballot }))),
   );
-  const standing = await withoutSettled(others, focus, found, candidates);
+  // Any later approval may settle an objection, and no list has those.
+  const standing =
+    found.length === 0 ? [] : await withoutSettled(others, focus, found, (await readAll()).filter(isCandidate));
   const unread = opposed.flatMap(({ proposal, changes }) => (changes ? [] : `proposal/${proposal.id}`));
   const lost = say`the changes of ${someOf(unread)} cannot be read, so the objections there were not compared`;
   return [...remarksOn(standing, ours.length > 1), ...gaveUp, ...(unread.length > 0 ? [unchecked(lost)] : [])];
@@ -75,12 +77,19 @@ const unchecked = (text: Text): Remark => ({ kind: 'objections-unchecked', level
 /** A proposal that has ended is compared only with those before it, so that its review does not change afterwards. */
 async function search(others: OtherProposals, { proposal, isLive }: Focus, nowMs: number) {
   const ended = isLive ? undefined : proposal;
-  const live = ended ? [] : await others.live();
-  const { found, isComplete } = await others.since((ended?.openedMs ?? nowMs) - RECENT_MS, ended?.id);
-  const linked = await others.load(proposal?.rejections ?? []);
+  const sinceMs = (ended?.openedMs ?? nowMs) - RECENT_MS;
+  const [live, { found, isComplete }, linked] = await Promise.all([
+    ended ? [] : others.live(),
+    others.contestedSince(sinceMs, ended?.id),
+    others.load(proposal?.rejections ?? []),
+  ]);
+  const withRecent = (recent: readonly Proposal[]): readonly Proposal[] => [
+    ...new Map([...live, ...recent, ...found, ...linked].map((one) => [one.id, one])).values(),
+  ];
+  const readAll = async () => withRecent((await others.since(sinceMs, ended?.id)).found);
   const oldest = moment(timeOf(found.at(-1)?.openedMs ?? nowMs));
   const text = say`the search for earlier objections is incomplete: it read ${counted(found.length, 'proposal')}, back to ${oldest}`;
-  return { searched: [...new Set([...live, ...found, ...linked])], gaveUp: isComplete ? [] : [unchecked(text)] };
+  return { searched: withRecent([]), readAll, gaveUp: isComplete ? [] : [unchecked(text)] };
 }
 
 const listed = (others: OtherProposals, proposals: readonly Proposal[]): Promise<readonly Listed[]> =>

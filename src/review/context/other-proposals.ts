@@ -8,6 +8,7 @@ import { named, say, type Sentence } from '../../text/sentence.ts';
 import type { BoundChange } from '../bases/checked-base.ts';
 import { proposalIds } from '../proposal/proposal.ts';
 import { ProposalCache } from '../records/proposal-cache.ts';
+import { listedProposals } from '../records/topics.ts';
 
 /** By default, an ended proposal stays this long in the state. */
 export const RECENT_MS = 30 * 86_400_000;
@@ -15,6 +16,11 @@ const SEARCHED_MAX = 1_000;
 /** A small company has few recent proposals, and its older ones come from the archive, which is slower. */
 const FIRST_PAGE = 20;
 const PAGE = 100;
+
+interface Recent {
+  readonly found: readonly Proposal[];
+  readonly isComplete: boolean;
+}
 
 export class OtherProposals {
   readonly reader: ChainReader;
@@ -37,17 +43,35 @@ export class OtherProposals {
   }
 
   /** Those that were opened since this time, up to the id `newest`, newest first. It is incomplete if they are too many, or no node has one of them. */
-  async since(sinceMs: number, newest?: number): Promise<{ found: readonly Proposal[]; isComplete: boolean }> {
+  async since(sinceMs: number, newest?: number): Promise<Recent> {
     const first = newest ?? (await this.#readIds()).last;
+    return this.#recentOf(
+      Array.from({ length: first }, (_, i) => first - i),
+      sinceMs,
+    );
+  }
+
+  /** The same, without most of the changes that nobody has voted against. */
+  async contestedSince(sinceMs: number, newest = Infinity): Promise<Recent> {
+    return this.#recentOf((await this.contestedIds()).filter((id) => id <= newest).toReversed(), sinceMs);
+  }
+
+  /** Ascending. They include all parts of a release, because a ballot on one of them is about all. */
+  contestedIds(): Promise<readonly number[]> {
+    return listedProposals(this.reader, ['general', 'troubled']);
+  }
+
+  /** `ids` are descending. */
+  async #recentOf(ids: readonly number[], sinceMs: number): Promise<Recent> {
     const found: Proposal[] = [];
-    for (let from = first, size = FIRST_PAGE; from > 0; from -= size, size = PAGE) {
-      if (first - from >= SEARCHED_MAX) return { found, isComplete: false };
-      const page = await this.load(Array.from({ length: Math.min(size, from) }, (_, i) => from - i));
+    for (let at = 0, size = FIRST_PAGE; at < ids.length; at += size, size = PAGE) {
+      if (at >= SEARCHED_MAX) return { found, isComplete: false };
+      const page = await this.load(ids.slice(at, at + size));
       found.push(...page.filter(({ openedMs }) => openedMs >= sinceMs));
       const older = page.find(({ openedMs }) => openedMs < sinceMs);
-      if (older !== undefined) return { found, isComplete: found.length === first - older.id };
+      if (older !== undefined) return { found, isComplete: found.length === ids.indexOf(older.id) };
     }
-    return { found, isComplete: found.length === first };
+    return { found, isComplete: found.length === ids.length };
   }
 
   /** Undefined if no node has the list, or its proposer has malformed it. Nodes keep it when they delete the contents of a withdrawn proposal. */

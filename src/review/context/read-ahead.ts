@@ -11,6 +11,7 @@ import { proposalKey, targetsKey } from '../../modules/proposals/state-keys.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { documentsBy } from '../chain/state-documents.ts';
 import { proposalIds, type LoadedProposal } from '../proposal/proposal.ts';
+import { OtherProposals } from './other-proposals.ts';
 import { outdatedChanges } from './outdated.ts';
 
 const { sha256 } = nativeBackend;
@@ -21,7 +22,7 @@ async function ahead(reader: ChainReader, reads: () => readonly Promise<unknown>
 
 /** What the review of this proposal, or of a draft, is compared with. */
 export const readContextAhead = (reader: ChainReader, id?: number): Promise<void> =>
-  ahead(reader, () => [policiesInForce({ reader }), readRivals(reader, id)]);
+  ahead(reader, () => [policiesInForce({ reader }), readRivals(reader, id), new OtherProposals(reader).contestedIds()]);
 
 async function readRivals(reader: ChainReader, id: number | undefined): Promise<void> {
   const { live } = await proposalIds(reader);

@@ -38,7 +38,7 @@ export const reviewKeys =
   (genesis) => [
     ...basicKeys(genesis),
     ...RULES_KEYS,
-    ...[KEY.policies, TEAMS_KEY, STEP_INS_KEY, RELEASES_KEY, BRAKES_KEY, PLANNED_BRAKES_KEY],
+    ...[KEY.policies, KEY.topics, TEAMS_KEY, STEP_INS_KEY, RELEASES_KEY, BRAKES_KEY, PLANNED_BRAKES_KEY],
     ...[...ids].flatMap((id) => [proposalKey(id), changeUseKey(id, 0)]),
   ];
 

@@ -137,25 +137,37 @@ test('one proposal with a malformed list of changes does not hide the objections
   expect(await scene.kinds(draftOf(open))).toEqual(['earlier-objection 1', 'objections-unchecked']);
 });
 
+test('the search reads no ended proposal that was approved by all who voted', async () => {
+  const scene = new Scene();
+  scene.apply(other(scene));
+  const others = new OtherProposals(scene.sources.reader);
+  expect((await others.since(0)).found).toHaveLength(1);
+  expect(await others.contestedSince(0)).toEqual({ found: [], isComplete: true });
+});
+
 test.each([
   [1_000, []],
   [5_000, ['objections-unchecked']],
-])('among %i recent proposals, the search reads about 1,000 and says if that is not all', async (id, kinds) => {
-  const scene = new Scene();
-  scene.chain.withdraw('alpha', scene.propose([open]));
-  const loaded = await loadProposal(scene.sources.reader, 1);
-  // A chain with so many proposals would take minutes to build, so each is a copy of the first.
-  const others = new OtherProposals(scene.sources.reader);
-  const load = vi
-    .spyOn(others, 'load')
-    .mockImplementation(async (ids) => ids.map((one) => ({ ...loaded.proposal, id: one })));
-  const remarks = await contextOf(
-    scene.sources,
-    { loaded: { ...loaded, proposal: { ...loaded.proposal, id } } },
-    others,
-  );
-  expect(remarks.map(({ kind }) => kind)).toEqual(kinds);
-  const read = load.mock.calls.flatMap(([ids]) => ids);
-  expect(read.length).toBeGreaterThanOrEqual(1_000);
-  expect(read.length).toBeLessThan(1_100);
-});
+])(
+  'among %i recent proposals with objections, the search reads about 1,000 and says if that is not all',
+  async (id, kinds) => {
+    const scene = new Scene();
+    scene.chain.withdraw('alpha', scene.propose([open]));
+    const loaded = await loadProposal(scene.sources.reader, 1);
+    // A chain with so many proposals would take minutes to build, so each is a copy of the first.
+    const others = new OtherProposals(scene.sources.reader);
+    vi.spyOn(others, 'contestedIds').mockResolvedValue(Array.from({ length: id }, (_, i) => i + 1));
+    const load = vi
+      .spyOn(others, 'load')
+      .mockImplementation(async (ids) => ids.map((one) => ({ ...loaded.proposal, id: one })));
+    const remarks = await contextOf(
+      scene.sources,
+      { loaded: { ...loaded, proposal: { ...loaded.proposal, id } } },
+      others,
+    );
+    expect(remarks.map(({ kind }) => kind)).toEqual(kinds);
+    const read = load.mock.calls.flatMap(([ids]) => ids);
+    expect(read.length).toBeGreaterThanOrEqual(1_000);
+    expect(read.length).toBeLessThan(1_100);
+  },
+);
