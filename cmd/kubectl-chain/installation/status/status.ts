@@ -137,10 +137,10 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
   });
 }
 
-async function outageAdvice(session: Session, { store, replicas }: StatusJson): Promise<string> {
-  if (store !== undefined) return STORE_WAY_OUT;
+async function outageAdvice(session: Session, found: StatusJson): Promise<string> {
+  if (found.store !== undefined) return STORE_WAY_OUT;
   const gate = await knownGate(session);
-  return replicas === undefined ? wayOut(session, gate) : whileNoQuorum(gate);
+  return found.replicas === undefined ? wayOut(session, gate, found) : whileNoQuorum(gate, found);
 }
 
 const remedyLines = ({ found, problems }: Health): readonly Text[] => [

@@ -4,17 +4,20 @@ import { when } from '../../../../src/review/configuration/change-review.ts';
 import { command, joined, moment, plainText, say, type Text } from '../../../../src/text/sentence.ts';
 import { labelled, screen } from '../../../../src/text/terminal.ts';
 import { hookEntryName, openEntryName, textAt } from '../../../../src/change/index.ts';
+import { allOf, anyOf } from '../../../../src/codec/english.ts';
+import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { FailClosed } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { lastVerifiedIn } from '../../core/chain/last-verified.ts';
-import type { Session } from '../../core/chain/session.ts';
+import { clusterOf, type Session } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { entriesOf, isGate, webhookConfigurations } from '../../../../src/review/cluster/configurations.ts';
 import { installedZone } from '../../core/installed-gate/planned-zone.ts';
 import { ifReadable } from '../../../../src/review/cluster/api-status.ts';
 import { lastVerifiedFile } from '../../core/terminal/home.ts';
-import { namespaceOfNodes, nodeCauses, type KnownNodes } from './node-pods.ts';
+import type { EmergenciesJson } from '../../emergency/emergencies.ts';
+import { namespaceOfNode, namespaceOfNodes, nodeCauses, type KnownNodes } from './node-pods.ts';
 import { RESTORE } from './outage-cause.ts';
 import { remedyFitter } from './remedies.ts';
 
@@ -26,11 +29,26 @@ export interface InstalledGate {
   readonly last?: { readonly mode: FailClosed; readonly recoveryUsers: readonly string[]; readonly seen: string };
 }
 
-const USUAL_REPAIRS = [
+/** What the remaining nodes show while there is no quorum. */
+interface Outage extends Pick<EmergenciesJson, 'tickets' | 'brakes' | 'plannedBrakes'> {
+  readonly missing: readonly string[];
+}
+
+const POD_REPAIRS = [
   say`  find stopped pods:          ${offered('list-pods', "kubectl get pods -A -l 'app.kubernetes.io/name in (kubectl-chain,kubectl-chain-failover)'")}`,
   say`  after a drain:              ${offered('change-machine', 'kubectl uncordon NODE')}`,
   say`  after a wrong image:        ${onNode('upgrade --image IMAGE')}, or helm rollback`,
 ];
+
+const START_ON_HOST =
+  'check that host and its firewall, then its disk and the log of the node, and start it: chain-node start --config FILE, or its systemd unit';
+
+const REPAIRS_ELSEWHERE = [
+  `  on a host:                  ${START_ON_HOST}`,
+  '  in another cluster:         its operator runs this command there',
+];
+
+const USE_TICKET = command('kubectl chain breakglass use');
 
 const REMOVAL = say`a cluster-admin runs \`${command('kubectl chain uninstall')}\`, fixes the problem, and runs \`${command('kubectl chain install')}\` with the original flags. The node reports this afterwards.`;
 
@@ -77,16 +95,18 @@ export async function knownNodes(session: Session): Promise<KnownNodes | undefin
   return known && validators && { validators, clusters: known.clusters };
 }
 
-/** What the gate does meanwhile, why the nodes are down, and how to change production before they are back. */
-export async function wayOut(session: Session, gate: InstalledGate): Promise<string> {
+/** What the gate does meanwhile, why the nodes are down, and how to change production before they are back. `found` is absent if no node answers. */
+export async function wayOut(session: Session, gate: InstalledGate, found?: Outage): Promise<string> {
   const nodes = await knownNodes(session);
+  const isOneCompany = nodes?.validators.length === 1;
+  const tickets = isOneCompany ? [] : await ticketWays(session, found);
   const { causes, usual } = await repairsOf(session, gate, nodes ?? { validators: [], clusters: [] });
   return screen([
     effectLine(gate),
     ...causes.flatMap(({ text, remedies }) => [say`  cause:  ${text}`, say`  remedy: ${joined(remedies, '. ')}`]),
     ...usual,
     // A program may read these lines, so their times stay in UTC.
-    ...meanwhileLines(gate, nodes?.validators.length === 1).map((line) => `  ${plainText(line)}`),
+    ...meanwhileLines(gate, { isOneCompany, tickets, found }).map((line) => `  ${plainText(line)}`),
   ]);
 }
 
@@ -107,9 +127,8 @@ export async function soleNodeDown(session: Session, gate: InstalledGate, nodes:
 }
 
 /** The same if too few replicas are up. The status has already said why each one is down. */
-export function whileNoQuorum(gate: InstalledGate): string {
-  // Unlike a node that is down, the remaining replicas keep what they admit until it can reach the log.
-  return screen(['', ...labelled([['While down', ...whileDownLines(gate, [], 'are recorded later')]])]);
+export function whileNoQuorum(gate: InstalledGate, found: Outage): string {
+  return screen(['', ...labelled([['While down', ...whileDownLines(gate, [], found)]])]);
 }
 
 /** The causes with repairs that fit this user's rights, or else the usual repairs. */
@@ -118,18 +137,27 @@ async function repairsOf(
   gate: InstalledGate,
   nodes: KnownNodes,
 ): Promise<{ readonly causes: readonly Problem[]; readonly usual: readonly Text[] }> {
-  const causes = await causesOf(session, gate, nodes);
-  const usual = causes.length === 0 ? USUAL_REPAIRS : [];
+  const found = await causesOf(session, gate, nodes);
+  const causes = found ?? [];
+  const usual = causes.length === 0 ? usualRepairs(nodes, found !== undefined) : [];
   const where = { kube: kubeOf(session), namespace: namespaceOfNodes(nodes) };
   const fit = await remedyFitter([...usual, ...causes.flatMap(({ remedies }) => remedies)], where);
   return { causes: causes.map((one) => ({ ...one, remedies: one.remedies.map(fit) })), usual: usual.map(fit) };
 }
 
-function whileDownLines(
-  gate: InstalledGate,
-  causes: readonly Problem[],
-  ofUngoverned = 'are not recorded',
-): readonly Text[] {
+/** A node whose address is not that of a Service may still be a pod, behind a load balancer. */
+function usualRepairs({ validators }: KnownNodes, hasPods: boolean): readonly Text[] {
+  const pods = validators.filter((one) => namespaceOfNode(one) !== undefined).length;
+  const isUnknown = validators.length === 0;
+  return [
+    ...(hasPods || pods > 0 || isUnknown ? POD_REPAIRS : []),
+    ...(pods < validators.length || isUnknown ? REPAIRS_ELSEWHERE : []),
+  ];
+}
+
+function whileDownLines(gate: InstalledGate, causes: readonly Problem[], found?: Outage): readonly Text[] {
+  // Unlike a node that is down, the remaining replicas keep what they admit until it can reach the log.
+  const ofUngoverned = found === undefined ? 'are not recorded' : 'are recorded later';
   const mode = gate.last?.mode ?? gate.mode;
   if (mode === 'none') return [];
   const known = {
@@ -141,7 +169,7 @@ function whileDownLines(
     gate.mode === 'unknown' && causes.every(({ kind }) => MAYBE_UNINSTALLED.includes(kind))
       ? `You cannot see whether the gate is installed. If it was uninstalled, nothing is governed. Otherwise ${known.toLowerCase()}`
       : known;
-  return [`Pods keep running. ${effect}`, ...meanwhileLines(gate, true)];
+  return [`Pods keep running. ${effect}`, ...meanwhileLines(gate, { isOneCompany: true, tickets: [], found })];
 }
 
 function effectLine({ mode }: InstalledGate): string {
@@ -152,7 +180,33 @@ function effectLine({ mode }: InstalledGate): string {
     : 'note: the gate refuses every change that it covers (failClosed: all). Start the missing nodes:';
 }
 
-function meanwhileLines(gate: InstalledGate, isOneCompany: boolean): readonly Text[] {
+/** Who can use a ticket in this cluster. It says no number, because a ticket that was used in this outage is not on the log yet. */
+async function ticketWays(session: Session, found: Outage | undefined): Promise<readonly Text[]> {
+  const unused = found?.tickets.filter(
+    ({ ended, count, used }) => !ended && new Set(used.map(({ ticket }) => ticket)).size < count,
+  );
+  if (unused?.length === 0) return [];
+  const record = unused && (await clusterOf(session).catch(orUndefined));
+  if (found === undefined || unused === undefined || record === undefined)
+    return [say`If you hold a ticket, and a node of each webhook runs, you can make a change after: ${USE_TICKET}`];
+  const holders = new Set(
+    unused.filter(({ cluster }) => cluster === record.name).map(({ org, member }) => `${org}/${member}`),
+  );
+  if (holders.size === 0) return [];
+  const down = record.hooks.filter(({ orgs }) => orgs.every((org) => found.missing.includes(org)));
+  const needed = down.map(({ name, orgs }) => `webhook ${name} (${anyOf(orgs)})`).join(' and of ');
+  const time = down.length === 0 ? 'now' : `only once a node of ${needed} runs`;
+  return [say`${allOf(holders)} can make one change for each unused ticket ${time}. Before each, run: ${USE_TICKET}`];
+}
+
+interface Meanwhile {
+  readonly isOneCompany: boolean;
+  readonly tickets: readonly Text[];
+  /** Undefined if no node answers. */
+  readonly found: Outage | undefined;
+}
+
+function meanwhileLines(gate: InstalledGate, { isOneCompany, tickets, found }: Meanwhile): readonly Text[] {
   const { mode, recoveryUsers } = gate.last ?? gate;
   if (mode === 'none') return [];
   const more = isOneCompany
@@ -160,6 +214,7 @@ function meanwhileLines(gate: InstalledGate, isOneCompany: boolean): readonly Te
     : 'For tickets, and for a cluster in the store, see docs/operate/between-companies.md.';
   if (mode === 'unknown')
     return [
+      ...tickets,
       'You cannot read the gate, so this command cannot tell who was given --may-repair. If you were, kubectl works as usual: try your change with --dry-run=server.',
       more,
     ];
@@ -170,36 +225,46 @@ function meanwhileLines(gate: InstalledGate, isOneCompany: boolean): readonly Te
     : [];
   if (mode === 'all')
     return [
-      say`If the gate refuses that fix too (failClosed: all), ${REMOVAL}`,
+      ...tickets,
+      say`As a last resort, if the gate refuses a change that cannot wait (failClosed: all), ${REMOVAL}`,
       more,
       say`To avoid this next time, a member must run this once the chain is back: ${command('kubectl chain propose cluster --fail-closed governed')}`,
       ...source,
     ];
+  const waiting = tickets.length === 0 ? 'governed changes' : 'other governed changes';
   if (recoveryUsers.length === 0)
-    return [`Nobody was given --may-repair, so governed changes must wait. ${more}`, ...source];
+    return [...tickets, `Nobody was given --may-repair, so ${waiting} must wait. ${more}`, ...source];
+  const isBraked =
+    found !== undefined && (found.brakes.length > 0 || found.plannedBrakes.some(({ running }) => running));
   return [
+    ...tickets,
     `${recoveryUsers.join(', ')} can change governed objects now, with kubectl as usual; the node reports these changes later, and colleagues vote on them.`,
+    ...when(isBraked, 'A brake that names a namespace still stops these changes there, as long as a node answers.'),
     ...source,
   ];
 }
 
-/** Empty if nothing is known beyond the usual repairs. */
-async function causesOf(session: Session, gate: InstalledGate, nodes: KnownNodes): Promise<readonly Problem[]> {
+/** Empty if the namespace has nodes, but nothing is known beyond the usual repairs. Undefined if this user sees none there either. */
+async function causesOf(
+  session: Session,
+  gate: InstalledGate,
+  nodes: KnownNodes,
+): Promise<readonly Problem[] | undefined> {
   const [kube, namespace] = [kubeOf(session), namespaceOfNodes(nodes)];
   const [sole, ...others] = nodes.validators;
-  if (sole === undefined) return [];
+  if (sole === undefined) return undefined;
   const isInCluster = /\.svc[.:]/.test(sole.apiUrl);
   const orgs = others.length === 0 ? [sole.org] : [];
   try {
     const found = kube && (await nodeCauses(kube, namespace, orgs, session.terminal.nowMs()));
-    if (others.length > 0 || found?.length) return found ?? [];
+    if (others.length > 0 || found?.length) return found;
     if (found !== undefined) return [runningCause(namespace, sole.org)];
-    if (isInCluster) return kube === undefined ? [] : [missingCause(namespace, gate)];
+    if (isInCluster) return kube === undefined ? undefined : [missingCause(namespace, gate)];
   } catch (error) {
     if (!isChainError(error, 'CLI_KUBECTL')) throw error;
     if (isInCluster) return [unreadCause(namespace, error.payload.reason)];
   }
-  return others.length === 0 ? [hostCause(sole.apiUrl)] : [];
+  return others.length === 0 ? [hostCause(sole.apiUrl)] : undefined;
 }
 
 const runningCause = (namespace: string, org: string): Problem =>
@@ -226,8 +291,4 @@ const unreadCause = (namespace: string, reason: string): Problem =>
   );
 
 const hostCause = (apiUrl: string): Problem =>
-  fault(
-    'host-down',
-    `the node runs on a host, and does not answer at ${apiUrl}`,
-    'check that host and its firewall, then its disk and the log of the node, and start it: chain-node start --config FILE, or its systemd unit',
-  );
+  fault('host-down', `the node runs on a host, and does not answer at ${apiUrl}`, START_ON_HOST);

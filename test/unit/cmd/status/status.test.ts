@@ -114,7 +114,7 @@ test('in an outage, status names the missing organisations, and counts the nodes
 });
 
 test('P6: status names the way out if there is no quorum, and if it reaches no node', async () => {
-  const wayOut = /kubectl uncordon[^]*kubectl chain uninstall/;
+  const wayOut = /chain-node start[^]*kubectl chain uninstall/;
   expect((await world.run('status')).err).not.toMatch(wayOut);
   const status = made.node.status.bind(made.node);
   made.node.status = () => ({ ...status(), quorumReachable: false });
