@@ -8,7 +8,7 @@ import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { humanDuration } from '../../../../src/text/durations.ts';
 import { ifReadable } from '../../../../src/review/cluster/api-status.ts';
 import { conditionOf, containersOf } from '../../core/cluster/replica-pods.ts';
-import { rcloneErrorIn } from './rclone-error.ts';
+import { rcloneProblem } from './rclone-error.ts';
 
 /** A new pod may wait this long for its volume to be bound, or for a kubelet's cache to fill. */
 const PATIENCE_MS = 30_000;
@@ -17,6 +17,8 @@ const START_MAX_MS = 900_000;
 const SETTINGS_ANNOTATION = 'kubectl-chain.dev/configuration';
 /** Events that outdate earlier warnings: an autoscaler or Karpenter is adding a machine, or the kubelet has got as far as the images. */
 const PROGRESS = ['TriggeredScaleUp', 'Nominated', 'Pulling', 'Pulled'];
+
+const USE_CLAIM = say`The archive waits on the machine's disk, of which GKE Autopilot gives a pod 1 GiB. Create a PersistentVolumeClaim with room for three archives, and run: ${onNode('set backup.claim=CLAIM backup.keep=2')}`;
 
 export interface Uploader {
   readonly kube: KubeApi;
@@ -132,10 +134,14 @@ export async function readRun(uploader: Uploader, job: Job, ageMs: number): Prom
   return { hasSucceeded: false, problem: reason ?? stuck };
 }
 
-function podProblem({ namespace, rclone }: Uploader, pod: Pod): Problem | undefined {
+export function podProblem({ namespace, rclone }: Omit<Uploader, 'kube'>, pod: Pod): Problem | undefined {
   const describe = command(`kubectl describe pods -n ${namespace} -l app.kubernetes.io/name=kubectl-chain-upload`);
-  if (pod.status?.phase === 'Failed' && pod.status.message !== undefined)
-    return fault('upload-failed', `The upload's pod was stopped: ${pod.status.message}`, describe);
+  const { phase, message: why } = pod.status ?? {};
+  if (phase === 'Failed' && why !== undefined) {
+    const isOnDisk = pod.spec?.volumes?.some(({ name, emptyDir }) => name === 'backup' && emptyDir !== undefined);
+    const remedy = isOnDisk && /ephemeral.*storage/.test(why) ? USE_CLAIM : describe;
+    return fault('upload-failed', `The upload's pod was stopped: ${why}`, remedy);
+  }
   for (const { name, image, state } of containersOf(pod)) {
     const { reason = '', message = reason } = state?.waiting ?? {};
     if (reason.includes('Image'))
@@ -167,19 +173,6 @@ const lastError = (log: string): string =>
     .split('\n')
     .filter((line) => !line.startsWith('trying again'))
     .join(' ');
-
-export function rcloneProblem(what: string, log: string, config: string | undefined): Problem {
-  const error = rcloneErrorIn(log, config);
-  const hints = [
-    [/x509:/, 'Add the CA certificate of your proxy or storage to the Secret, as in "Behind a proxy"'],
-    [/proxyconnect|dial tcp|no such host/, 'Check the address of the storage, and see "Behind a proxy"'],
-    [/[Cc]redential/, 'Check the credentials in rclone.conf, or see "With a workload identity"'],
-  ] as const;
-  const hint =
-    hints.find(([pattern]) => pattern.test(error))?.[1] ??
-    'Correct rclone.conf in the Secret, or backup.upload.to. See "On a schedule"';
-  return fault('rclone-failed', `${what}: ${error}`, `${hint} in docs/operate/backup.md.`);
-}
 
 async function whyNotStarted(
   { kube, namespace }: Uploader,

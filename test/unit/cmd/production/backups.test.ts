@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest';
 import { lateBackup } from '../../../../src/client/problems/backups.ts';
 import { say } from '../../../../src/text/sentence.ts';
+import { backupPod } from '../../../../cmd/kubectl-chain/installation/node/objects/upload.ts';
+import { valuesWith } from '../../../../cmd/kubectl-chain/installation/node/values.ts';
+import { podProblem } from '../../../../cmd/kubectl-chain/installation/production/backup-runs.ts';
+import { plainLine } from '../../../../src/client/problems/problem.ts';
 import { backupsItem } from '../../../../cmd/kubectl-chain/installation/production/backups.ts';
 import type { ItemContext } from '../../../../cmd/kubectl-chain/installation/production/item.ts';
 import { UNIT_MS } from '../../../../src/files/duration.ts';
@@ -26,6 +30,19 @@ test.each([
   ['beta', 'failing'],
 ])("if only %s has a recent backup, those on acme's claim are %s", async (org, state) => {
   expect(await itemWith(org, NOW_MS)).toMatchObject({ state });
+});
+
+test.each([
+  ['', 'GKE Autopilot gives a pod 1 GiB'],
+  ['backups', 'kubectl describe pods'],
+])('an upload with the claim "%s" that is evicted for its use of the disk says: %s', (claim, remedy) => {
+  const values = valuesWith({ org: 'acme', replicas: 4, backup: { claim, upload: { to: 'offsite:bucket' } } });
+  const status = {
+    phase: 'Failed',
+    message: 'Pod ephemeral local storage usage exceeds the total limit of containers 1Gi. ',
+  };
+  const pod = { ...backupPod({ name: 'acme', namespace: 'chain', values }), status };
+  expect(plainLine(podProblem({ namespace: 'chain' }, pod)!)).toContain(remedy);
 });
 
 test('check calls a backup overdue from the same moment as the node does, and in the same words', async () => {

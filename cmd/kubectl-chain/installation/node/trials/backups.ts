@@ -13,12 +13,12 @@ import {
   cronJobPath,
   cronJobProblem,
   podsOf,
-  rcloneProblem,
   readRun,
   readUploader,
   type Uploader,
 } from '../../production/backup-runs.ts';
 import { destinationText } from '../../production/backups.ts';
+import { rcloneProblem } from '../../production/rclone-error.ts';
 import { containersOf } from '../../../core/cluster/replica-pods.ts';
 import { backupPod, hasBackupJob, hasSchedule } from '../objects/upload.ts';
 import { lastWarning } from '../rollout.ts';
