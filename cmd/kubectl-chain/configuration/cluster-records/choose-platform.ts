@@ -32,7 +32,12 @@ export async function choosePlatform(
     const known = [...PLATFORMS.map(({ name }) => name), OTHER].join(', ');
     throw usageError(`--platform ${given}: must be one of ${known}`);
   }
-  const markers = await markersOf(new KubeApi(terminal, { requestTimeout: '10s', ...options }));
+  return detectPlatform(new KubeApi(terminal, { requestTimeout: '10s', ...options }));
+}
+
+/** Does not throw if the cluster does not answer. */
+export async function detectPlatform(kube: KubeApi): Promise<ChosenPlatform> {
+  const markers = await markersOf(kube);
   for (const platform of PLATFORMS) {
     const reason = platform.detect(markers);
     if (reason !== undefined) return { platform, reason };
@@ -54,13 +59,14 @@ export function missingExemptions({ operators = [] }: Platform, record: ClusterR
 
 /** A description for the person who installs the webhooks. */
 export function describePlatform({ platform, reason }: ChosenPlatform, record: ClusterRecord): string {
-  const { name = OTHER, labels = {}, gated } = platform ?? {};
+  const { name = OTHER, labels = {}, gated, note } = platform ?? {};
   const missing = platform === undefined ? [] : missingExemptions(platform, record);
   const labelled = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
   const lines = [
     `note: platform ${name}: ${reason}; to choose another, use --platform NAME`,
     ...(labelled.length === 0 ? [] : [`  the webhook configuration gets this platform's label ${labelled.join(', ')}`]),
     ...(gated === undefined ? [] : [`  these writes still go through the gate: ${gated}`]),
+    ...(note === undefined ? [] : [`  ${note}`]),
     ...(missing.length === 0
       ? []
       : [

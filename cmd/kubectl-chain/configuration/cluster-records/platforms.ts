@@ -27,6 +27,10 @@ export interface Platform {
   readonly operators?: readonly OperatorWrites[];
   /** Writes that wait for the chain on this platform, and cannot be exempted. */
   readonly gated?: string;
+  /** What the platform will say about the gate, for whoever installs it. */
+  readonly note?: string;
+  /** Present if the platform replaces the machines from which webhooks are called: the ranges in which their successors will be. */
+  readonly callerRanges?: string;
 }
 
 const account = (namespace: string, name: string): string => `system:serviceaccount:${namespace}:${name}`;
@@ -74,6 +78,7 @@ export const PLATFORMS: readonly Platform[] = [
       update(account('openshift-ovn-kubernetes', 'ovn-kubernetes-node'), '', ['nodes/status', 'pods/status'], 'addresses of new pods, where nodes have no identity of their own'),
     ],
     gated: "those of OpenShift's other operators, and Node certificates, because they grant permissions",
+    callerRanges: "the machine network or the Pods' network, whichever the calls come from",
   },
   {
     // k3s-io/k3s: manifests/rolebindings.yaml, pkg/agent/flannel (writes as system:k3s-controller where the kubelet may not list nodes), pkg/daemons/control/deps (names), pkg/cloudprovider/servicelb.go.
@@ -97,6 +102,8 @@ export const PLATFORMS: readonly Platform[] = [
       roleEntry('scheduler', 'eks:fargate-scheduler'),
     ],
     gated: 'approvals of the serving certificates of kubelets (eks:certificate-controller), and evictions by eks:node-manager',
+    // aws/aws-network-policy-agent, issue 281.
+    callerRanges: "the cluster's subnets, which `aws eks describe-cluster` lists under resourcesVpcConfig",
   },
   {
     // kubernetes/kubernetes: cluster/addons/rbac/cluster-loadbalancing/glbc/roles.yaml, for the user system:controller:glbc; GKE also has it as system:l7-lb-controller.
@@ -115,12 +122,16 @@ export const PLATFORMS: readonly Platform[] = [
       roleEntry('autoscaler', 'system:vpa-recommender'),
     ],
     gated: 'anything that system:addon-manager applies',
+    // cloud.google.com/kubernetes-engine/docs/how-to/optimize-webhooks.
+    note: 'GKE may report the gate as an unsafe webhook, because it also covers kube-system. Do not narrow it as GKE recommends: that would be a finding. See "What to expect" in docs/install/platforms.md.',
+    callerRanges: "the control plane's range or the Nodes' subnet, whichever the calls come from",
   },
   {
     // kubernetes/kops: upup/models/cloudup/resources/addons/kops-controller.addons.k8s.io/k8s-1.16.yaml.template.
     name: 'kops',
     detect: byNode('labels', 'kops.k8s.io/instancegroup'),
     operators: [update(account('kube-system', 'kops-controller'), '', ['nodes'], 'labels of a new node')],
+    callerRanges: "the subnets of the control plane, or the Pods' range if the calls come from there",
   },
   {
     // Azure/AKS issues 1771 and 4002: the Admissions Enforcer leaves kube-system out of every webhook configuration that lacks the label.
@@ -130,6 +141,7 @@ export const PLATFORMS: readonly Platform[] = [
     // The control plane has this user (MicrosoftDocs/azure-aks-docs: articles/aks/monitor-aks.md). That the scheduler has it too is inferred.
     operators: [roleEntry('scheduler', 'aksService')],
     gated: 'anything that AKS itself applies (as aksService)',
+    callerRanges: "the API server's subnet or the Nodes' subnet, whichever the calls come from",
   },
   {
     // kubernetes/kubernetes: cmd/kubeadm/app/constants/constants.go.

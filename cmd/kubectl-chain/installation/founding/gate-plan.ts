@@ -61,6 +61,7 @@ export async function planGate(terminal: Terminal, places: Places, options: Gate
     ...(drivers === undefined
       ? ['warning: you are not allowed to list workloads, so network and storage drivers were not checked']
       : []),
+    ...when(platform?.note !== undefined, `note: ${platform?.note}`),
     ...(failClosed === 'all' ? lockWarnings(cluster, places, drivers ?? []) : []),
   ];
   tell(terminal, ...lines);

@@ -2,7 +2,10 @@
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import { stringify } from 'yaml';
 import { onNode } from '../../../../src/client/problems/problem.ts';
-import type { Sentence } from '../../../../src/text/sentence.ts';
+import type { Text } from '../../../../src/text/sentence.ts';
+import { allOf } from '../../../../src/codec/english.ts';
+import { detectPlatform } from '../../configuration/cluster-records/choose-platform.ts';
+import type { Platform } from '../../configuration/cluster-records/platforms.ts';
 import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
@@ -19,6 +22,8 @@ export interface Caller {
   readonly address: string;
   /** If the address is that of an agent's Pod: the source that selects it and its successors. */
   readonly agent?: JsonObject | undefined;
+  /** If the platform will replace this address: the ranges in which its successor will be. */
+  readonly successors?: string | undefined;
 }
 
 /** Also the way out when the API server is locked out. */
@@ -41,8 +46,12 @@ export async function readCallers(
     const found = caller.agent === undefined ? await listOf(kube, path) : [];
     if (!found?.some((pod) => isStranger(pod, namespace))) callers.push(caller);
   }
-  return callers;
+  if (callers.every(({ agent }) => agent !== undefined)) return callers;
+  return onPlatform(callers, (await detectPlatform(kube)).platform);
 }
+
+export const onPlatform = (callers: readonly Caller[], platform: Platform | undefined): readonly Caller[] =>
+  callers.map((caller) => (caller.agent === undefined ? { ...caller, successors: platform?.callerRanges } : caller));
 
 /** Any Pod that knows the secret path can call, but must not get itself admitted in that way. Failovers run in the node's namespace. */
 export const isStranger = (pod: JsonObject, nodeNamespace: string): boolean =>
@@ -108,15 +117,33 @@ export function leftOut(from: readonly Json[], callers: readonly Caller[]): read
     .map(({ address }) => address);
 }
 
-/** The command that admits exactly these callers. Without any, it has a placeholder. */
-export function restrictCommand(callers: readonly Caller[], moreSettings = ''): Sentence {
+export const isSingleAddress = (peer: Json): boolean => /\.\d+\/32$|\/128$/.test(textAt(peer, 'ipBlock', 'cidr'));
+
+/** The callers that the platform will replace, and that these sources admit only by their present address. */
+export function admittedUntilReplaced(from: readonly Json[], callers: readonly Caller[]): readonly string[] {
+  const ranges = from.filter((peer) => !isSingleAddress(peer));
+  return callers
+    .filter(({ address, successors }) => successors && isInBlock(from, address) && !isInBlock(ranges, address))
+    .map(({ address }) => address);
+}
+
+/** The steps that admit these callers and their successors. The cluster does not show the ranges of its platform, so they are a placeholder. */
+export function restrictSteps(callers: readonly Caller[], moreSettings = ''): readonly Text[] {
+  const replaced = callers.filter(({ successors }) => successors !== undefined);
   const peers = callers.map(
-    ({ address, agent }) => agent ?? { ipBlock: { cidr: `${address}/${isIPv6(address) ? 128 : 32}` } },
+    ({ address, agent, successors }) =>
+      agent ?? { ipBlock: { cidr: successors === undefined ? `${address}/${isIPv6(address) ? 128 : 32}` : 'CIDR' } },
   );
   const texts = peers.map((peer) =>
     stringify(peer, { collectionStyle: 'flow', flowCollectionPadding: false, lineWidth: 0 }).trim(),
   );
-  return onNode(
+  const set = onNode(
     `set 'networkPolicy.webhookFrom=[${[...new Set(texts)].join(', ') || '{ipBlock: {cidr: CIDR}}'}]'${moreSettings}`,
   );
+  if (replaced[0] === undefined) return [set];
+  const addresses = allOf(replaced.map(({ address }) => address));
+  return [
+    set,
+    `Your platform will replace ${addresses}, so CIDR must cover ${replaced[0].successors}. Repeat the ipBlock for each range.`,
+  ];
 }

@@ -7,7 +7,7 @@ import { companyStatuses, everyStatus } from '../../core/chain/replica-statuses.
 import { listOf } from '../../../../src/review/cluster/list-of.ts';
 import { portRulesOf, type PortRules } from '../../../../src/review/who-can/webhook-port.ts';
 import { verdict, type Item, type ItemContext, type TrialResult, type Verdict } from './item.ts';
-import { leftOut, OPEN_PORT, readCallers, restrictCommand, type Caller } from './port-callers.ts';
+import { admittedUntilReplaced, leftOut, OPEN_PORT, readCallers, restrictSteps, type Caller } from './port-callers.ts';
 
 const TRY = onNode('try port');
 
@@ -39,8 +39,8 @@ export function portState(
 ): Verdict {
   if (!rules.isLimited && rules.by !== undefined) return { state: 'failing', ...openedBy(rules.by, namespace) };
   if (!rules.isLimited) {
-    const remedy = restrictCommand(callers, rules.hasPolicy ? '' : ' networkPolicy.enabled=true');
-    return verdict('missing', "Every Pod can reach the webhook's port.", remedy);
+    const steps = restrictSteps(callers, rules.hasPolicy ? '' : ' networkPolicy.enabled=true');
+    return verdict('missing', "Every Pod can reach the webhook's port.", ...steps);
   }
   const lockOut = leftOutProblem(rules.from, callers);
   if (lockOut !== undefined) return { state: 'failing', ...lockOut };
@@ -65,5 +65,8 @@ export function openedBy(policy: string, namespace: string): Problem {
 export function leftOutProblem(from: readonly Json[], callers: readonly Caller[]): Problem | undefined {
   const missed = leftOut(from, callers);
   const text = `The allowed sources do not include ${allOf(missed)}, from which the webhook has been called.`;
-  return missed.length === 0 ? undefined : fault('locked-out', text, restrictCommand(callers));
+  if (missed.length > 0) return fault('locked-out', text, ...restrictSteps(callers));
+  const passing = admittedUntilReplaced(from, callers);
+  const later = `The allowed sources include ${allOf(passing)} only by address, so the next upgrade of the cluster can lock the API server out.`;
+  return passing.length === 0 ? undefined : fault('single-address', later, ...restrictSteps(callers));
 }

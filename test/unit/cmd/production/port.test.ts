@@ -1,12 +1,14 @@
 import { expect, test } from 'vitest';
 import { plainText } from '../../../../src/text/sentence.ts';
 import { portRulesOf } from '../../../../src/review/who-can/webhook-port.ts';
+import { PLATFORMS } from '../../../../cmd/kubectl-chain/configuration/cluster-records/platforms.ts';
 import { patchOf } from '../../../../cmd/kubectl-chain/installation/node/set.ts';
 import {
   callersOf,
   isStranger,
   leftOut,
-  restrictCommand,
+  onPlatform,
+  restrictSteps,
 } from '../../../../cmd/kubectl-chain/installation/production/port-callers.ts';
 import { portState } from '../../../../cmd/kubectl-chain/installation/production/port.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
@@ -27,7 +29,7 @@ const AGENTS = {
 
 /** The sources that `node set` reads from the suggested command. */
 function suggested(statuses: readonly Json[], pods: readonly JsonObject[] = []): unknown {
-  const [, word = ''] = plainText(restrictCommand(callersOf(statuses, SERVERS, pods))).split("'");
+  const [, word = ''] = plainText(restrictSteps(callersOf(statuses, SERVERS, pods))[0]!).split("'");
   return (patchOf(word) as { networkPolicy: { webhookFrom: unknown } }).networkPolicy.webhookFrom;
 }
 const exactly = (...cidrs: string[]) => cidrs.map((cidr) => ({ ipBlock: { cidr } }));
@@ -76,6 +78,32 @@ test('the item is done only after a trial, and only while it admits each caller'
     state: 'failing',
     remedy: expect.stringContaining('192.0.2.17/32'),
   });
+});
+
+const stateOn = (name: string, policies: readonly JsonObject[]) => {
+  const callers = callersOf([status('192.0.2.1', '10.1.0.5')], undefined, [agent('10.1.0.5')]);
+  const platform = PLATFORMS.find((one) => one.name === name);
+  const found = portState('chain', portRulesOf(policies, 'acme'), onPlatform(callers, platform), undefined);
+  return { state: found.state, remedy: found.remedies.map(plainText).join('\n') };
+};
+const admitting = (cidr: string) => [tried(nodePolicy([AGENTS, ...exactly(cidr)]))];
+
+test.each(['eks', 'gke', 'aks', 'kops', 'openshift'])(
+  'on %s, no single address is suggested, or counts as done',
+  (name) => {
+    const remedy = expect.stringMatching(
+      /konnectivity-agent.*\{cidr: CIDR\}.*\nYour platform will replace 192.0.2.1, so CIDR must cover the /,
+    );
+    expect(stateOn(name, [])).toEqual({ state: 'missing', remedy });
+    expect(stateOn(name, admitting('192.0.2.1/32'))).toEqual({ state: 'failing', remedy });
+    expect(stateOn(name, admitting('192.0.2.16/28'))).toEqual({ state: 'failing', remedy });
+    expect(stateOn(name, admitting('192.0.2.0/28')).state).toBe('done');
+  },
+);
+
+test('whoever runs the API servers may name them by address', () => {
+  expect(stateOn('kubeadm', []).remedy).toContain('192.0.2.1/32');
+  expect(stateOn('kubeadm', admitting('192.0.2.1/32')).state).toBe('done');
 });
 
 test('a driver without policies needs no action, but a lock-out does', () => {

@@ -4,11 +4,11 @@ import type { Problem } from '../../../../../../src/client/problems/problem.ts';
 import { say, type Text } from '../../../../../../src/text/sentence.ts';
 import { inline } from '../../../../../../src/text/terminal.ts';
 import { warn } from '../../../../core/terminal/tell.ts';
-import { at, listAt, textAt } from '../../../../../../src/change/json.ts';
+import { at, listAt } from '../../../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../../../src/types/json.ts';
 import { nameOf } from '../../../../../../src/review/cluster/objects.ts';
 import { portRulesOf } from '../../../../../../src/review/who-can/webhook-port.ts';
-import { rangeOf } from '../../../production/port-callers.ts';
+import { isSingleAddress, rangeOf } from '../../../production/port-callers.ts';
 import type { ChangeOptions } from '../../change.ts';
 import { isGateDown, throughGateIfAsked } from '../../gate-bypass.ts';
 import { nodeObjects } from '../../objects/all.ts';
@@ -44,7 +44,7 @@ export async function checkNewSources(
       );
   const problem = await findLeftOutCallers(context, from);
   if (problem !== undefined) refuseFor(problem);
-  if (blocks.length > 0 && blocks.every((block) => /\.\d+\/32$|\/128$/.test(textAt(block, 'cidr'))))
+  if (blocks.length > 0 && from.filter(isSingleAddress).length === blocks.length)
     terminal.stderr(
       'note: an API server that gets a new address will be locked out. If your API servers can be replaced, give the address range of their subnet instead\n',
     );
