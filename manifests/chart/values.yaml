@@ -111,6 +111,7 @@ resources:
 
 notify:
   # Receivers of notifications about proposals and findings, as in docs/operate/monitoring.md#notifications: [{urlFile: /notify/chat.url, format: text}]
+  # The URLs of Slack, Teams, Google Chat and Discord need no format.
   # For one team: [{urlFile: /notify/shop, format: text, namespaces: [shop], events: [proposal, breakglass], chatNames: {bob: U024BE7LH}}]
   # For a dead man's switch, as in docs/operate/monitoring.md#heartbeat: [{urlFile: /notify/heartbeat, format: heartbeat}]
   receivers: []

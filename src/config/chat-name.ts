@@ -16,11 +16,18 @@ export function mentionInText(chatName: string): string | undefined {
   return /^@[a-z0-9][\w.-]{0,63}$/i.test(chatName) && !EVERYBODY.test(chatName) ? chatName : undefined;
 }
 
+/** Undefined unless the chat name is `<@ID>` with the number of a Discord user. */
+export const discordUserIn = (chatName: string): string | undefined => /^<@(\d{1,20})>$/.exec(chatName)?.[1];
+
 /** Undefined if the chat name is usable in that format. */
 export function chatNameProblem(format: string, chatName: string): string | undefined {
   const isOfTeams = TEAMS_USER.test(chatName);
   if (format === 'teams')
     return isOfTeams ? undefined : 'must be the address with which one person signs in to Teams, or their object ID';
+  if (format === 'discord')
+    return discordUserIn(chatName) === undefined
+      ? 'must be <@ID>, with the user ID of one person in Discord'
+      : undefined;
   if (mentionInText(chatName) !== undefined || (format !== 'text' && isOfTeams)) return undefined;
   return 'must name one person: a Slack member ID (U024BE7LH), a Mattermost user name (@bob), or a Google Chat user ID (users/123456789)';
 }

@@ -5,6 +5,7 @@ import { ChainError } from '../errors/chain-error.ts';
 import { millisecondsSchema } from '../files/duration.ts';
 import { firstLineOf } from '../files/text.ts';
 import { chatNameProblem } from './chat-name.ts';
+import { FORMATS } from './chat-services.ts';
 import { readText } from './files.ts';
 import { eventsSchema, isAboutNode, namespacesSchema, teamsSchema } from './receiver-filter.ts';
 
@@ -21,7 +22,8 @@ export const receiverSchema = z
   .strictObject({
     url: z.string().refine(isSafeAddress, `must be ${safeAddress}`).optional(),
     urlFile: z.string().min(1).optional(),
-    format: z.enum(['cloudevents', 'json', 'text', 'teams', 'heartbeat']).default('cloudevents'),
+    /** Default: that of the chat to which the URL belongs, or else `cloudevents`. */
+    format: z.enum(FORMATS).optional(),
     /** The time between two heartbeats. */
     everyMs: millisecondsSchema(z.int().min(1_000).max(86_400_000)).optional(),
     /** Authorities of the receiver's certificate, instead of those of the system. */
@@ -48,23 +50,25 @@ export const receiverSchema = z
         namespaces ? 'namespaces' : 'teams',
       );
     for (const [member, chatName] of Object.entries(chatNames ?? {})) {
-      const problem = chatNameProblem(format, chatName);
+      const problem = chatNameProblem(format ?? 'cloudevents', chatName);
       if (problem !== undefined) fail(problem, 'chatNames', member);
     }
   });
 
 export type Receiver = z.infer<typeof receiverSchema>;
 
+/** What tells one receiver from another. Stored progress is named after it. */
+export const targetOf = ({ url, urlFile, format = 'cloudevents' }: Receiver): string => `${format} ${urlFile ?? url}`;
+
 /** A node serves only the first of the receivers with one address and format, so it would ignore the filter of another. */
 export const receiversSchema = z
   .array(receiverSchema)
   .max(10)
   .superRefine((receivers, context) => {
-    const target = ({ url, urlFile, format }: Receiver): string => `${format} ${urlFile ?? url}`;
     const choices = ({ namespaces, teams, events, chatNames }: Receiver): string =>
       JSON.stringify([namespaces, teams, events, chatNames]);
     const index = receivers.findIndex((one, i) =>
-      receivers.slice(0, i).some((other) => target(other) === target(one) && choices(other) !== choices(one)),
+      receivers.slice(0, i).some((other) => targetOf(other) === targetOf(one) && choices(other) !== choices(one)),
     );
     const message =
       'an earlier receiver has the same address and format; merge the two, or give this receiver its own urlFile';

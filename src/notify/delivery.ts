@@ -1,3 +1,4 @@
+import { formatAt, formatProblem } from '../config/chat-services.ts';
 import { addressHash, addressOf, FINGERPRINT_LENGTH, type Receiver } from '../config/receiver.ts';
 import type { ReceiverStatus } from '../types/receiver-status.ts';
 import { Heartbeat, periodOf, type HeartbeatSources } from './heartbeat.ts';
@@ -8,8 +9,11 @@ import { abortOf, progressName, type Turn, type SenderDeps } from './turn.ts';
 
 const RETEST_MIN_MS = 2_000;
 const RETEST_MAX_MS = 60_000;
+/** A mistaken `Retry-After` must not hide an emergency for longer than this. */
+const HOLD_MAX_MS = 3_600_000;
 
-export interface DeliveryDeps extends HeartbeatSources, NotifierSources, Omit<SenderDeps, 'receiver' | 'posted'> {
+export interface DeliveryDeps
+  extends HeartbeatSources, NotifierSources, Omit<SenderDeps, 'receiver' | 'posted' | 'heldForMs'> {
   /** False while another replica posts. */
   readonly isOnDuty: () => boolean;
   readonly posted: (outcome: 'accepted' | 'failed') => void;
@@ -20,10 +24,22 @@ interface Evidence {
   /** The hash of the address that the other fields are about. */
   readonly address?: string | undefined;
   readonly acceptedMs?: number | undefined;
+  /** The last message that it accepted was only queued. */
+  readonly isQueued?: true | undefined;
   readonly problem?: string | undefined;
+  /** By the `Retry-After` of its last answer. */
+  readonly heldUntilMs?: number | undefined;
   /** The `occurrence` of a test message that has failed. It is repeated until the receiver accepts any message. */
   readonly failedTest?: string | undefined;
   readonly testId?: string | undefined;
+}
+
+/** What a receiver's files contain, or why they are unusable. */
+interface Files {
+  readonly url?: string;
+  /** The hash of the URL and the authorities. */
+  readonly address?: string;
+  readonly problem?: string;
 }
 
 /** Serves one receiver: runs its notifier or heartbeat, sends it test messages, and keeps the evidence that it works. */
@@ -34,8 +50,8 @@ export class Delivery {
   readonly #sender: Notifier | Heartbeat;
   readonly #stopped = new AbortController();
   #receiver: Receiver;
-  /** What its files contained at the last check. */
-  #files: { readonly address?: string; readonly problem?: string };
+  /** At the last check. */
+  #files: Files;
   #isGreetingDue = false;
   #requestId: string | undefined;
   #isSending = false;
@@ -48,7 +64,7 @@ export class Delivery {
     this.name = name;
     this.#key = progressName(receiver);
     this.#files = this.#readFiles();
-    const own = { ...deps, receiver: () => this.#receiver };
+    const own = { ...deps, receiver: () => this.#receiver, heldForMs: () => this.#heldForMs() };
     this.#sender =
       receiver.format === 'heartbeat'
         ? new Heartbeat({ ...own, posted: (attempt) => this.#record(attempt, this.#endOfTest(attempt)) })
@@ -91,7 +107,7 @@ export class Delivery {
     if (this.#files.address !== before.address) this.#isGreetingDue = true;
     // Each replica notices a change, but only one greets.
     if (!this.#deps.isOnDuty()) this.#isGreetingDue = false;
-    if (this.#files.address === undefined || !this.#deps.isOnDuty()) return;
+    if (this.#files.address === undefined || !this.#deps.isOnDuty() || this.#heldForMs() > 0) return;
     const isRetryDue = evidence.failedTest !== undefined && performance.now() >= this.#retestAtMs;
     if (!this.#isTestDue() && !isRetryDue) return;
     if (this.#sender instanceof Heartbeat) this.#sender.hurry();
@@ -99,15 +115,16 @@ export class Delivery {
   }
 
   status(): ReceiverStatus {
-    const { address, problem: ofFiles } = this.#files;
-    const { acceptedMs = null, problem = null, testId = null } = this.#evidence();
+    const { url = '', address, problem: ofFiles } = this.#files;
+    const { acceptedMs = null, isQueued, problem = null, testId = null } = this.#evidence();
     const withheld = this.#sender instanceof Heartbeat ? this.#sender.withheld : undefined;
     return {
       name: this.name,
-      format: this.#receiver.format,
+      format: formatAt(url, this.#receiver.format),
       fingerprint: address?.slice(0, FINGERPRINT_LENGTH) ?? null,
       acceptedMs,
-      problem: ofFiles ?? problem,
+      ...(isQueued && { isQueued }),
+      problem: ofFiles ?? formatProblem(url, this.#receiver.format) ?? problem,
       ...(this.#sender instanceof Heartbeat && { everyMs: periodOf(this.#receiver) }),
       ...(withheld !== undefined && { withheld }),
       isTesting: address !== undefined && this.#deps.isOnDuty() && this.#isTestDue(),
@@ -119,9 +136,16 @@ export class Delivery {
     return this.#isGreetingDue || (this.#requestId !== undefined && this.#requestId !== this.#evidence().testId);
   }
 
-  #readFiles(): { readonly address?: string; readonly problem?: string } {
+  /** A time far beyond the limit was stored by a wrong clock. */
+  #heldForMs(): number {
+    const leftMs = (this.#evidence().heldUntilMs ?? 0) - this.#deps.nowMs();
+    return leftMs > 0 && leftMs < 2 * HOLD_MAX_MS ? leftMs : 0;
+  }
+
+  #readFiles(): Files {
     try {
-      return { address: addressHash(addressOf(this.#receiver)) };
+      const target = addressOf(this.#receiver);
+      return { url: target.url, address: addressHash(target) };
     } catch (error) {
       return { problem: reasonOf(error) };
     }
@@ -147,7 +171,7 @@ export class Delivery {
       const text = `This is a test message from the node of ${org}, which will post its notifications here.`;
       const event = { chain, org, key: 'node', eventType: 'test', occurrence, text, data: {} };
       const signal = abortOf(turn, this.#stopped.signal);
-      const attempt = await postTo(this.#receiver, () => payloadOf(this.#receiver, event), signal);
+      const attempt = await postTo(this.#receiver, (format) => payloadOf({ format }, event), signal);
       if (signal.aborted) return;
       const { problem } = attempt;
       const failed = problem === undefined ? undefined : occurrence;
@@ -161,7 +185,7 @@ export class Delivery {
     try {
       const turn = await this.#deps.turn();
       // Taking the turn may have shown that another replica has sent it.
-      const isDue = this.#isTestDue() || this.#evidence().failedTest !== undefined;
+      const isDue = (this.#isTestDue() || this.#evidence().failedTest !== undefined) && this.#heldForMs() === 0;
       if (turn !== undefined && isDue && !this.#stopped.signal.aborted) await turn.share(send(turn));
     } catch (error) {
       warn('a test message failed; retrying', { receiver: this.name, reason: reasonOf(error) });
@@ -177,13 +201,14 @@ export class Delivery {
     return this.#requestId === undefined || this.#isGreetingDue ? {} : { testId: this.#requestId };
   }
 
-  #record({ address, problem }: Attempt, ofTest: Evidence = {}): void {
+  #record({ address, problem, isQueued, retryAfterMs }: Attempt, ofTest: Evidence = {}): void {
     const { local, nowMs, posted } = this.#deps;
     posted(problem === undefined ? 'accepted' : 'failed');
     if (address === undefined) return;
     const before = this.#evidence(address);
-    const outcome = problem === undefined ? { acceptedMs: nowMs(), failedTest: undefined } : {};
-    const after = JSON.stringify({ ...before, address, problem, ...outcome, ...ofTest });
+    const outcome = problem === undefined ? { acceptedMs: nowMs(), isQueued, failedTest: undefined } : {};
+    const heldUntilMs = retryAfterMs && nowMs() + Math.min(retryAfterMs, HOLD_MAX_MS);
+    const after = JSON.stringify({ ...before, address, problem, heldUntilMs, ...outcome, ...ofTest });
     if (after !== JSON.stringify(before)) local.save(`${this.#key}/evidence`, after);
   }
 }

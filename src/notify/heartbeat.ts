@@ -83,7 +83,7 @@ export class Heartbeat {
       this.#isHurried = false;
       return this.#runIn(STANDBY_MS);
     }
-    const waitMs = turn.isShared && !this.#isHurried ? this.#dueInMs() : 0;
+    const waitMs = Math.max(this.#deps.heldForMs(), turn.isShared && !this.#isHurried ? this.#dueInMs() : 0);
     if (waitMs > 0) return this.#runIn(waitMs);
     const problem = await turn.share(this.#beat(turn)).catch((error) => this.#withhold(reasonOf(error)));
     if (this.#stopped.signal.aborted) return;
@@ -118,15 +118,18 @@ export class Heartbeat {
     this.#withheld = undefined;
     const timeMs = nowMs();
     const time = new Date(timeMs).toJSON();
-    const { contentType, body } = payloadOf(receiver(), {
-      chain,
-      org,
-      key: 'node',
-      eventType: 'heartbeat',
-      occurrence: time,
-      text: `the node of ${org} works`,
-      data: { time, height, checkpoint },
-    });
+    const { contentType, body } = payloadOf(
+      { format: 'heartbeat' },
+      {
+        chain,
+        org,
+        key: 'node',
+        eventType: 'heartbeat',
+        occurrence: time,
+        text: `the node of ${org} works`,
+        data: { time, height, checkpoint },
+      },
+    );
     // With its line break, appending each body to a file gives JSON Lines.
     const aborted = abortOf(turn, this.#stopped.signal);
     const attempt = await postTo(receiver(), () => ({ contentType, body: `${body}\n` }), aborted);

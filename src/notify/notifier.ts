@@ -1,3 +1,4 @@
+import type { Format } from '../config/chat-services.ts';
 import { chat } from '../text/markdown.ts';
 import { ConditionNotices } from './condition-notices.ts';
 import type { Condition } from './conditions.ts';
@@ -95,14 +96,15 @@ export class Notifier {
     this.#quorum.see(quorum(), nowMs());
     const turn = await this.#deps.turn();
     if (turn?.hasQuorum !== true) this.#conditions.pause();
-    if (turn === undefined || this.#isOver(turn)) return undefined;
+    if (turn === undefined) return undefined;
+    if (this.#isOver(turn)) return this.#deps.heldForMs() > 0 ? this.#problem : undefined;
     const ofLocal = await this.#deliverLocal(turn).catch(reasonOf);
     if (this.#isOver(turn)) return ofLocal;
     return (await this.#deliver(turn).catch(reasonOf)) ?? ofLocal;
   }
 
   #isOver(turn: Turn): boolean {
-    return this.#stopped.signal.aborted || turn.isOver();
+    return this.#stopped.signal.aborted || turn.isOver() || this.#deps.heldForMs() > 0;
   }
 
   /** Also while the state is old: without a quorum, a node may be unable to catch up. Returns the reason of the first failure. */
@@ -265,7 +267,8 @@ export class Notifier {
   async #post(turn: Turn, event: () => Event, accepted: () => void): Promise<string | undefined> {
     const { receiver, reader, chain, org, posted } = this.#deps;
     const aborted = abortOf(turn, this.#stopped.signal);
-    const payload = () => payloadOf(withVotedNames(receiver(), reader.organisation(org)), { chain, org, ...event() });
+    const payload = (format: Format) =>
+      payloadOf(withVotedNames({ ...receiver(), format }, reader.organisation(org)), { chain, org, ...event() });
     const attempt = await postTo(receiver(), payload, aborted);
     if (aborted.aborted) return undefined;
     if (attempt.problem === undefined) accepted();

@@ -1,10 +1,14 @@
 import { chat } from '../text/markdown.ts';
 import { textAt } from '../change/json.ts';
-import { chatNameProblem, mentionInText } from '../config/chat-name.ts';
+import { chatNameProblem, discordUserIn, mentionInText } from '../config/chat-name.ts';
+import type { Format } from '../config/chat-services.ts';
 import type { Receiver } from '../config/receiver.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
 import type { Organisation } from '../types/chain.ts';
 import type { Message } from './notice.ts';
+
+/** Discord refuses a longer message. */
+const DISCORD_LENGTH_MAX = 2_000;
 
 export interface Event extends Omit<Message, 'text'> {
   /** As a chat shows it. */
@@ -37,11 +41,13 @@ interface Mention {
   readonly chatName: string;
 }
 
-export function payloadOf(
-  { format, chatNames }: Pick<Receiver, 'format' | 'chatNames'>,
-  event: Event & Source,
-): Payload {
-  const mentions = mentionsOf(event, chatNames);
+interface Style extends Pick<Receiver, 'chatNames'> {
+  readonly format: Format;
+}
+
+export function payloadOf({ format, chatNames }: Style, event: Event & Source): Payload {
+  // The configuration cannot check the names against a format that comes from the URL.
+  const mentions = mentionsOf(event, chatNames).filter(({ chatName }) => !chatNameProblem(format, chatName));
   switch (format) {
     case 'cloudevents':
       return { ...json(cloudEvent(event, mentions)), contentType: 'application/cloudevents+json' };
@@ -55,18 +61,15 @@ export function payloadOf(
       });
     case 'teams':
       return json(teamsMessage(event, mentions));
+    case 'discord':
+      return json(discordMessage(event, mentions));
   }
 }
 
-/** Adds the chat names that the chain has for the node's own organisation, if they suit the format. The receiver's own names win. */
-export function withVotedNames(
-  { format, chatNames }: Pick<Receiver, 'format' | 'chatNames'>,
-  own: Organisation | undefined,
-): Pick<Receiver, 'format' | 'chatNames'> {
+/** Adds the chat names that the chain has for the node's own organisation. The receiver's own names win. */
+export function withVotedNames({ format, chatNames }: Style, own: Organisation | undefined): Style {
   const voted = (own?.members ?? []).flatMap(({ name, chat }) =>
-    chat === undefined || name.includes('/') || chatNameProblem(format, chat) !== undefined
-      ? []
-      : [[name, chat] as const],
+    chat === undefined || name.includes('/') ? [] : [[name, chat] as const],
   );
   return { format, chatNames: { ...Object.fromEntries(voted), ...chatNames } };
 }
@@ -97,6 +100,26 @@ function cloudEvent(event: Event & Source, mentions: readonly Mention[]): object
     datacontenttype: 'application/json',
     data: { text, ...data, ...(mentions.length > 0 && { mentions }) },
   };
+}
+
+/** A long message loses its middle, so that the mentions and the command remain. Discord notifies only those whom `allowed_mentions` names. */
+function discordMessage({ text }: Event, mentions: readonly Mention[]): object {
+  const whole = [...mentions.map(({ chatName }) => chatName), text].join(' ');
+  return {
+    content: whole.length > DISCORD_LENGTH_MAX ? withoutMiddle(whole, DISCORD_LENGTH_MAX) : whole,
+    allowed_mentions: { parse: [], users: mentions.flatMap(({ chatName }) => discordUserIn(chatName) ?? []) },
+  };
+}
+
+/** A code span is kept or dropped whole, because other people's text is harmless only inside it. */
+function withoutMiddle(text: string, lengthMax: number): string {
+  const gap = '...';
+  const pieces = text.match(/(?:`[^`]*`|\S)+/g) ?? [];
+  const fitting = (all: readonly string[]): readonly string[] => {
+    let length = gap.length;
+    return all.filter((piece) => (length += piece.length + 1) <= lengthMax / 2);
+  };
+  return [...fitting(pieces), gap, ...fitting(pieces.toReversed()).toReversed()].join(' ');
 }
 
 /**

@@ -1,5 +1,5 @@
 import { toHex, utf8Encode } from '../codec/index.ts';
-import type { Receiver } from '../config/receiver.ts';
+import { targetOf, type Receiver } from '../config/receiver.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import type { Condition } from './conditions.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
@@ -37,6 +37,8 @@ export interface SenderDeps {
   readonly turn: () => Promise<Turn | undefined>;
   readonly nowMs: () => number;
   readonly posted: (attempt: Attempt) => void;
+  /** For how much longer the receiver has asked to be left alone. */
+  readonly heldForMs: () => number;
   readonly info: (message: string, details: object) => void;
   readonly warn: (message: string, details: object) => void;
 }
@@ -52,8 +54,8 @@ export const ALONE: Turn = {
 };
 
 /** The address may be a secret, and the one in a file may change. */
-export function progressName({ url, urlFile, format }: Receiver): string {
-  return `notified/${toHex(nativeBackend.sha256(utf8Encode(`${format} ${urlFile ?? url}`))).slice(0, 16)}`;
+export function progressName(receiver: Receiver): string {
+  return `notified/${toHex(nativeBackend.sha256(utf8Encode(targetOf(receiver)))).slice(0, 16)}`;
 }
 
 /** A replica that stops waits for the receiver's answer: otherwise the next one could not know whether to post it again. */

@@ -7,7 +7,9 @@ export interface ReceiverStatus {
   readonly fingerprint: string | null;
   /** When it last accepted a message at its present URL. */
   readonly acceptedMs: number | null;
-  /** Why its files are unusable, or it has not accepted the last message. */
+  /** It answered that message with 202, which does not show that anybody can read it. */
+  readonly isQueued?: true;
+  /** Why its files are unusable, its format is that of another chat, or it has not accepted the last message. */
   readonly problem: string | null;
   /** Only for heartbeats: their period, and why this node withholds them. */
   readonly everyMs?: number;

@@ -16,7 +16,7 @@
 {{- range $field, $value := $receiver }}{{ if not $value }}{{ fail (printf "%s.%s: must not be empty" $at $field) }}{{ end }}{{ end }}
 {{- if eq (hasKey $receiver "url") (hasKey $receiver "urlFile") }}{{ fail (printf "%s: give exactly one of url and urlFile" $at) }}{{ end }}
 {{- if and .url (not (regexMatch `(?i)^(https://[^/\s]|http://([^/@]*@)?(localhost|127(\.\d+){3}|\[::1\])(:\d+)?([/?#]|$))` (toString .url))) }}{{ fail (printf "%s.url: must be an https:// address" $at) }}{{ end }}
-{{- if not (has (.format | default "cloudevents") (list "cloudevents" "json" "text" "teams" "heartbeat")) }}{{ fail (printf "%s.format: must be cloudevents, json, text, teams or heartbeat" $at) }}{{ end }}
+{{- if not (has (.format | default "cloudevents") (list "cloudevents" "json" "text" "teams" "discord" "heartbeat")) }}{{ fail (printf "%s.format: must be cloudevents, json, text, teams, discord or heartbeat" $at) }}{{ end }}
 {{- if and .everyMs (ne (toString .format) "heartbeat") }}{{ fail (printf "%s: everyMs needs format: heartbeat" $at) }}{{ end }}
 {{- if and .everyMs (not (kindIs "string" .everyMs)) (or (lt (int .everyMs) 1000) (gt (int .everyMs) 86400000)) }}{{ fail (printf "%s.everyMs: must be from 1s to 1d" $at) }}{{ end }}
 {{- include "kubectl-chain.checkAudience" (list $at $receiver) }}
@@ -61,6 +61,7 @@
 {{- $ofTeams := regexMatch `(?i)^([\w.'+-]{1,64}@[a-z0-9][a-z0-9.-]{0,200}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})$` $name }}
 {{- $ofText := regexMatch `^(<@([UW][A-Z0-9]{1,20}|\d{1,20})>|[UW][A-Z0-9]{1,20}|<users/\d{1,30}>|users/\d{1,30}|@[A-Za-z0-9][\w.-]{0,63})$` $name }}
 {{- $ofText = and $ofText (not (regexMatch `(?i)^@(everyone|(all|channel|here|room)([^a-z0-9]|$))` $name)) }}
-{{- if not (or (and $ofTeams (ne $format "text")) (and $ofText (ne $format "teams"))) }}{{ fail (printf "%s.chatNames.%s: must name one person, as in docs/operate/monitoring.md#notifications" $at $member) }}{{ end }}
+{{- $byFormat := dict "text" $ofText "teams" $ofTeams "discord" (regexMatch `^<@\d{1,20}>$` $name) }}
+{{- if not (dig $format (or $ofTeams $ofText) $byFormat) }}{{ fail (printf "%s.chatNames.%s: must name one person, as in docs/operate/monitoring.md#notifications" $at $member) }}{{ end }}
 {{- end }}
 {{- end -}}

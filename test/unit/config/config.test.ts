@@ -121,7 +121,7 @@ describe('the configuration of a node', () => {
     writeFileSync(file, `${good}notify: [{urlFile: chat.url, format: text}, {url: "http://127.0.0.1:8080/"}]\n`);
     expect(readNodeConfig(file).notify).toEqual([
       { urlFile: join(dir, 'chat.url'), format: 'text' },
-      { url: 'http://127.0.0.1:8080/', format: 'cloudevents' },
+      { url: 'http://127.0.0.1:8080/' },
     ]);
   });
 

@@ -61,6 +61,7 @@ async function start(fields: object, local = new Map<string, string>()): Promise
     conditions: () => conditions,
     nowMs: () => chain.nowMs,
     posted: () => undefined,
+    heldForMs: () => 0,
     info: () => undefined,
     warn: (_message, why) => expect.fail(JSON.stringify(why)),
   });

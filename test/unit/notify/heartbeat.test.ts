@@ -23,6 +23,7 @@ async function beating() {
     checkpoint: () => (node.canSign ? Promise.resolve('note\n') : Promise.reject(new Error('no'))),
     nowMs: () => 0,
     posted: () => undefined,
+    heldForMs: () => 0,
     info: log,
     warn: log,
   });

@@ -71,6 +71,7 @@ function start(receiver: Partial<Receiver> = {}): Notifier {
     conditions: () => conditions,
     nowMs: () => chain.nowMs,
     posted: () => undefined,
+    heldForMs: () => 0,
     info: log,
     warn: log,
   });

@@ -4,12 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { post } from '../../../src/notify/post.ts';
+import { post as answerTo } from '../../../src/notify/post.ts';
 import { startProxy, startRecordingServer, type RecordingServer } from '../kube/recording-server.ts';
 import { ReceiverServer } from './receiver.ts';
 
 const payload = { contentType: 'application/json', body: '{}' };
 const running = new AbortController().signal;
+const post = async (...args: Parameters<typeof answerTo>) => (await answerTo(...args)).problem;
 let server: RecordingServer;
 let ca: string;
 
@@ -77,7 +78,7 @@ test('the authorities of the system are trusted, and no others', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'kubectl-chain-post-'));
   writeFileSync(join(folder, 'ca.pem'), ca);
   const script = `const { post } = await import('${new URL('../../../src/notify/post.ts', import.meta.url).href}');
-    console.log(await post(${JSON.stringify(message)}, new AbortController().signal));`;
+    console.log((await post(${JSON.stringify(message)}, new AbortController().signal)).problem);`;
   const env = { SSL_CERT_FILE: join(folder, 'ca.pem') };
   const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', script], { env });
   rmSync(folder, { recursive: true });

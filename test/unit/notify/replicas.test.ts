@@ -88,6 +88,7 @@ function start(number: number): void {
     conditions: ({ ofPeers }) => mergedConditions([own(), ...ofPeers], lost.conditions(), ALL.length),
     nowMs: () => chain.nowMs + Date.now() - startedMs,
     posted: () => undefined,
+    heldForMs: () => 0,
     info: () => undefined,
     warn: () => undefined,
   });

@@ -10,6 +10,7 @@ const receiverStatus = z.object({
   format: z.string(),
   fingerprint: z.string().nullable(),
   acceptedMs: z.int().min(0).max(8e15).nullable(),
+  isQueued: z.boolean().optional(),
   problem: z.string().nullable(),
   everyMs: z.number().optional(),
   withheld: z.string().optional(),
@@ -44,6 +45,7 @@ const EXPLANATIONS: readonly (readonly [RegExp, string])[] = [
   [/^HTTP 3/, 'it answers with a redirect, which the node does not follow'],
   [/^HTTP (40[134]|410)/, 'it refuses this URL'],
   [/^HTTP (400|415|422)/, 'it refuses the message, and may need another format'],
+  [/^HTTP 429/, 'it limits the number of messages, so the node waits before it sends the rest'],
   [/^HTTP /, 'it answers with an error'],
 ];
 
@@ -56,6 +58,20 @@ export function problemText({ name, problem, withheld }: ReportedReceiver): stri
 
 export const configProblemText = (problem: string): string =>
   `The node keeps its earlier receivers, because it cannot use its configuration: ${problem}.`;
+
+/** `what`: the kind of message. A receiver that answers 202 may drop it afterwards, as Teams does if its workflow fails. */
+export function acceptedText(what: string, receivers: readonly Pick<ReportedReceiver, 'name' | 'isQueued'>[]): string {
+  const { queued = [], accepted = [] } = Object.groupBy(receivers, ({ isQueued }) =>
+    isQueued ? 'queued' : 'accepted',
+  );
+  return [
+    accepted.length > 0 && `A ${what} was accepted by ${quotedNames(accepted)}.`,
+    queued.length > 0 &&
+      `A ${what} was queued by ${quotedNames(queued)} (HTTP 202), which does not show that it was posted. Look for it there.`,
+  ]
+    .filter(Boolean)
+    .join(' ');
+}
 
 export const quotedNames = (receivers: readonly { readonly name: string }[]): string =>
   allOf(receivers.map(({ name }) => `"${name}"`));

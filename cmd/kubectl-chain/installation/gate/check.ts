@@ -139,7 +139,7 @@ async function checkItem(session: Session, kube: KubeApi, wanted: string, option
       ]),
     );
   } else await printOne(terminal, options, itemView, itemJson(item));
-  return item.state === 'done' ? exitCode.ok : exitCode.refused;
+  return item.state === 'done' || item.state === 'unconfirmed' ? exitCode.ok : exitCode.refused;
 }
 
 async function printLayers(

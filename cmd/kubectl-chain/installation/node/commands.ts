@@ -76,7 +76,10 @@ export const nodeCommands: readonly CommandDefinition[] = [
             'add a receiver of notifications, or change its URL; the file contains the URL; repeat for several',
             collect,
           )
-          .option('--format <format>', 'for --receiver: text (the default), teams, json, cloudevents or heartbeat')
+          .option(
+            '--format <format>',
+            "for --receiver: text, teams, discord, json, cloudevents or heartbeat; default: that of the URL's chat, or text",
+          )
           .option(
             '--only-namespaces <names>',
             "for --receiver: send only events about these namespaces, such as shop,cart-*; '' for all",

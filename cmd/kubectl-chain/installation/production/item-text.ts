@@ -11,6 +11,7 @@ export const PRODUCTION_PAGE = 'docs/install/production.md';
 
 const STATE_WORDS: Readonly<Record<Item['state'], string>> = {
   done: 'works',
+  unconfirmed: 'not confirmed',
   untried: 'not tried yet',
   failing: 'FAILS',
   missing: 'missing',

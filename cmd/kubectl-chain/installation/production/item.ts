@@ -10,8 +10,11 @@ export type ItemName = 'replicas' | 'backups' | 'notifications' | 'heartbeat' | 
 /** `text` is one sentence, without the item's name or the time. */
 export interface Item extends Pick<Problem, 'text' | 'remedies'> {
   readonly name: ItemName;
-  /** `done`: seen to work. `untried`: set up, but never seen to work. `missing`: not set up. `unknown`: this user cannot see it. */
-  readonly state: 'done' | 'untried' | 'failing' | 'missing' | 'unknown';
+  /**
+   * `done`: seen to work. `unconfirmed`: tried, but only a person can see the result. `untried`: set up, but never seen to work. `missing`: not set up.
+   * `unknown`: this user cannot see it.
+   */
+  readonly state: 'done' | 'unconfirmed' | 'untried' | 'failing' | 'missing' | 'unknown';
   /** An optional item needs action only if it is `failing`. */
   readonly isOptional?: boolean;
   /** Makes `check` exit with 1, which other items that need action do not. */

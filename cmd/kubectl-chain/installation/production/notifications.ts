@@ -3,6 +3,7 @@ import { onNode } from '../../../../src/client/problems/problem.ts';
 import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import { receiverName } from '../../../../src/config/receiver.ts';
 import {
+  acceptedText,
   configProblemText,
   problemText,
   quotedNames,
@@ -60,7 +61,9 @@ export function stateOf(
     const acceptedMs = Math.max(0, ...own.map((one) => one.acceptedMs ?? 0));
     const isLate = own.some(({ everyMs = Infinity }) => acceptedMs > 0 && nowMs - acceptedMs > 2 * everyMs + LATE_MS);
     const late = isLate ? `The heartbeat to "${name}" is overdue.` : undefined;
-    return { name, acceptedMs, problem: own.map(problemText).find(Boolean) ?? late };
+    // A dead man's switch raises the alarm itself if it drops a heartbeat.
+    const isQueued = item === 'notifications' && own.some((one) => one.isQueued === true);
+    return { name, acceptedMs, isQueued, problem: own.map(problemText).find(Boolean) ?? late };
   });
   const lastWorkedMs = Math.min(...receivers.map(({ acceptedMs }) => acceptedMs)) || undefined;
   const problems = receivers.flatMap(({ problem }) => problem ?? []);
@@ -69,5 +72,7 @@ export function stateOf(
   const what = item === 'heartbeat' ? 'heartbeat' : 'message';
   if (untried.length > 0)
     return verdict('untried', `No ${what} is known to have reached ${quotedNames(untried)}.`, remedy);
-  return { ...verdict('done', `A ${what} was accepted by ${quotedNames(receivers)}.`), lastWorkedMs };
+  const text = acceptedText(what, receivers);
+  if (receivers.some(({ isQueued }) => isQueued)) return verdict('unconfirmed', text);
+  return { ...verdict('done', text), lastWorkedMs };
 }

@@ -208,6 +208,7 @@ describe('install', () => {
       const { err } = await dryRun();
       expect(err).toContain(`note: platform ${name}: `);
       expect(err).toContain(reason);
+      expect(err.includes('may report the gate as an unsafe webhook')).toBe(name === 'gke');
     });
 
     test('it adds the label that the platform needs to the webhook configuration, and selects everything', async () => {

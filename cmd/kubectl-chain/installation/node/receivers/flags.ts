@@ -1,6 +1,13 @@
 /** The flags of `node set` that add, change or remove one receiver, and leave the others alone. A URL is a secret, so it goes from a file into a Secret. */
 import { posix } from 'node:path';
 import { allOf } from '../../../../../src/codec/english.ts';
+import {
+  chatServiceAt,
+  formatProblem,
+  FORMATS,
+  isChatFormat,
+  type Format,
+} from '../../../../../src/config/chat-services.ts';
 import { isSafeAddress, receiverName, type Receiver } from '../../../../../src/config/receiver.ts';
 import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import { firstLineOf } from '../../../../../src/files/text.ts';
@@ -16,8 +23,6 @@ import { refuse } from '../refuse.ts';
 import { audienceEdit, withAudience, type AudienceEdit, type AudienceFlags } from './audience-flags.ts';
 import { patched, valueAt, type NodeValues } from '../values.ts';
 
-const FORMATS = ['text', 'teams', 'json', 'cloudevents', 'heartbeat'];
-
 export interface ReceiverFlags extends AudienceFlags {
   readonly receiver?: readonly string[];
   readonly format?: string;
@@ -26,8 +31,8 @@ export interface ReceiverFlags extends AudienceFlags {
 }
 
 export interface ReceiverEdits {
-  /** By name. Without a format, a receiver keeps the one that it has. */
-  readonly added: ReadonlyMap<string, { readonly url: string; readonly format: string | undefined }>;
+  /** By name. `format` is that of the flag. */
+  readonly added: ReadonlyMap<string, { readonly url: string; readonly format: Format | undefined }>;
   readonly removed: readonly string[];
   /** Of all receivers that --receiver names, with or without a file. */
   readonly audience: ReadonlyMap<string, AudienceEdit>;
@@ -50,10 +55,10 @@ export const namesInFlags = ({ receiver = [], heartbeatFile }: ReceiverFlags): r
 
 /** Undefined without any of the flags. Throws CLI_USAGE, CLI_FILE. */
 export function receiverEdits(flags: ReceiverFlags): ReceiverEdits | undefined {
-  const { receiver = [], format, heartbeatFile, removeReceiver: removed = [] } = flags;
-  if (format !== undefined && receiver.length === 0) throw usageError('--format needs --receiver NAME=FILE');
-  if (format !== undefined && !FORMATS.includes(format))
-    throw usageError(`--format ${format}: must be one of ${FORMATS.join(', ')}`);
+  const { receiver = [], heartbeatFile, removeReceiver: removed = [] } = flags;
+  const format = FORMATS.find((one) => one === flags.format);
+  if (flags.format !== undefined && receiver.length === 0) throw usageError('--format needs --receiver NAME=FILE');
+  if (flags.format !== format) throw usageError(`--format ${flags.format}: must be one of ${FORMATS.join(', ')}`);
   const edit = audienceEdit(flags);
   if (edit !== undefined && receiver.length === 0)
     throw usageError(
@@ -68,7 +73,10 @@ export function receiverEdits(flags: ReceiverFlags): ReceiverEdits | undefined {
       const [, name, file = ''] = /^(\w[-.\w]{0,62})=(.+)$/s.exec(word) ?? [];
       if (name === undefined)
         throw usageError('--receiver: must be NAME=FILE, such as chat=chat.url, where the file contains the URL');
-      return [name, { url: urlIn('--receiver', file), format }];
+      const url = urlIn('--receiver', file);
+      const problem = formatProblem(url, format);
+      if (problem !== undefined) throw usageError(`--receiver ${name}: ${problem}; leave out --format`);
+      return [name, { url, format }];
     }),
   );
   if (heartbeatFile !== undefined)
@@ -82,6 +90,10 @@ export function receiverEdits(flags: ReceiverFlags): ReceiverEdits | undefined {
 
 const pathOf = (name: string): string => posix.join('/notify', name);
 
+/** With a new URL, a receiver follows the chat to which that belongs. One that was not a chat keeps its format. */
+const formatAfter = (before: Format | undefined, url: string): Format | undefined =>
+  before === undefined || isChatFormat(before) ? (chatServiceAt(url)?.format ?? before) : before;
+
 /** Throws CLI_NODE. */
 export function withReceivers(values: NodeValues, { added, removed, audience }: ReceiverEdits): NodeValues {
   const present = values.notify.receivers as readonly Partial<Receiver>[];
@@ -90,7 +102,7 @@ export function withReceivers(values: NodeValues, { added, removed, audience }: 
     if (!names.includes(name))
       refuse(`there is no receiver ${name}`, `Nothing was changed. The receivers are: ${names.join(', ') || 'none'}.`);
   const edited = (name: string, { url: _url, everyMs, ...before }: Partial<Receiver>): object => {
-    const format = added.get(name)?.format ?? before.format;
+    const { url = '', format = formatAfter(before.format, url) } = added.get(name) ?? {};
     const period = format === 'heartbeat' && everyMs !== undefined && { everyMs };
     const receiver = { ...before, urlFile: pathOf(name), ...(format !== undefined && { format }), ...period };
     return withAudience(name, receiver, audience.get(name));

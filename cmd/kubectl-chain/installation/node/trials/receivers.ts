@@ -11,9 +11,9 @@ import {
 } from '../../../../../src/config/receiver.ts';
 import { isChainError } from '../../../../../src/errors/chain-error.ts';
 import {
+  acceptedText,
   configProblemText,
   problemText,
-  quotedNames,
   receiverReports,
   type ReceiverReport,
 } from '../../../core/chain/receiver-statuses.ts';
@@ -106,7 +106,7 @@ async function tryReceivers(context: TrialContext, targets: readonly Target[], i
       if (!isLate && results.some(({ isFinal }) => !isFinal)) return undefined;
       const problems = new Set(results.flatMap(({ problem }) => problem ?? []));
       if (problems.size > 0) return failed([...problems].join(' '));
-      return { result: `A ${isHeartbeat ? 'heartbeat' : 'test message'} was accepted by ${quotedNames(targets)}.` };
+      return { result: acceptedText(isHeartbeat ? 'heartbeat' : 'test message', results) };
     });
   } catch (error) {
     if (!isChainError(error, 'CLIENT_NO_TRUST')) throw error;
@@ -122,18 +122,25 @@ function resultOf(
   { name, receiver, fingerprint }: Expected,
   reports: readonly ReceiverReport[],
   id: string,
-): { readonly isFinal: boolean; readonly problem: string | undefined } {
+): {
+  readonly name: string;
+  readonly isFinal: boolean;
+  readonly isQueued?: boolean;
+  readonly problem: string | undefined;
+} {
   const own = reports
     .flatMap(({ items }) => items)
-    .filter((one) => one.name === name && one.format === receiver.format);
+    .filter((one) => one.name === name && one.format === (receiver.format ?? one.format));
   const current = own.filter((one) => one.fingerprint !== null && (fingerprint ?? one.fingerprint) === one.fingerprint);
   const tested = current.find((one) => one.testId === id && (one.acceptedMs ?? one.problem) !== null);
-  if (tested !== undefined && !current.some(({ isTesting }) => isTesting))
-    return { isFinal: true, problem: tested.problem === null ? undefined : problemText(tested) };
+  if (tested !== undefined && !current.some(({ isTesting }) => isTesting)) {
+    const isQueued = tested.isQueued === true && tested.format !== 'heartbeat';
+    return { name, isFinal: true, isQueued, problem: tested.problem === null ? undefined : problemText(tested) };
+  }
   const configProblem = reports.find((report) => report.configProblem !== null)?.configProblem;
   const problem =
     (configProblem ? configProblemText(configProblem) : undefined) ??
     [...current, ...own.filter((one) => one.fingerprint === null)].map(problemText).find(Boolean) ??
     (reports.length === 0 ? 'The node does not answer.' : `The node has not sent a message to "${name}" in time.`);
-  return { isFinal: false, problem };
+  return { name, isFinal: false, problem };
 }
