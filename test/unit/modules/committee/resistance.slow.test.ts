@@ -226,19 +226,18 @@ test('no sequence of freezes, new keys and removals leaves a company unable to v
   );
 });
 
-test('she cannot fill the room for her removal, and her proposals give way afterwards', () => {
+// From rules 12 on, her changes and her votes on the configuration are in different queues, and she can fill neither.
+test('under rules 11, she cannot fill the room for her removal, and her proposals give way afterwards', () => {
   const policies = [{ name: 'production', spec: { clusters: ['*'], match: APPS, require: { approvals: 1 } } }];
-  const chain = company(undefined, { policies });
+  const chain = company(undefined, { policies, appVersion: 11 });
   for (let i = 0; i < 100; i += 1) {
     chain.configure('alpha', [newcomer(`puppet-${i}`)], 'cat');
     chain.propose('alpha', [changeOf(`proposed ${i}`, { name: `a-${i}` })], { member: 'cat' });
     chain.review(changeOf(`refused ${i}`, { name: `b-${i}`, user: 'cat@alpha' }));
     chain.vote('alpha', newestProposal(chain), { member: 'cat' });
   }
-  expect(decideBy(chain, ['ann', 'bob'], newcomer('dan'))).toBe('EXECUTED');
+  expect(decideBy(chain, ['ann', 'bob'], newcomer('dan'))).toBe('REFUSED GOVERNANCE_PROPOSALS_CAP');
   freeze(chain, 'alpha', 'bob', 'cat');
   expect(decideBy(chain, ['ann', 'bob'], removal(chain, 'alpha', 'cat'))).toBe('EXECUTED');
-  // More than the places that a member has in a full queue.
-  for (let i = 0; i < 5; i += 1)
-    expect(chain.propose('alpha', [changeOf(`next ${i}`, { name: `c-${i}` })])).toBe('DONE OK');
+  expect(decideBy(chain, ['ann', 'bob'], newcomer('dan'))).toBe('EXECUTED');
 });
