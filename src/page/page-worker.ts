@@ -31,6 +31,9 @@ const connection = workerData as Connection;
 const { chain, org } = connection;
 const lastSeen = memoryLastSeen();
 const reader = readerOf(connection, lastSeen);
+let reviewsBegun = 0;
+// A review asks for some keys several times. The next one reads all of them anew.
+reader.readOnce([], () => reviewsBegun);
 const signer = signerFromSeed(connection.seed);
 const seals = new Seals(connection);
 
@@ -51,6 +54,7 @@ function sourcesFor({ member, page }: ReviewJob): Sources {
 
 async function reviewHtml(job: ReviewJob): Promise<string> {
   const { id, isFull, member, page, seen } = job;
+  reviewsBegun += 1;
   if (seen !== null) lastSeen.put(seen);
   const loaded = await loadWithRights(reader, id);
   const { proposal } = loaded;
