@@ -52,7 +52,9 @@ export const anyRules: fc.Arbitrary<Rules> = fc
     cluster: {
       ...FACTS.rules.cluster,
       ...(gated && { namespaces: gated }),
-      operators: [{ user: ROBOT, group: '', resources: ['pods'], operations: ['DELETE'], namespaces: operated }],
+      operators: [
+        { user: ROBOT, group: '', resources: ['pods'], operations: ['DELETE'], namespaces: operated, reason: 'test' },
+      ],
     },
     policies: NAMESPACES.map((name) => ({
       name,
