@@ -68,7 +68,10 @@ function company(namespaces: number) {
       return cluster(args, stdin);
     };
     const signs = !['status', 'proposals'].includes(words[0] ?? '');
-    const ran = await world.run(...words, ...(signs ? ['--key', keyFile(world, words[0] === 'propose' ? 'bob of alpha' : 'ann of beta')] : []));
+    const ran = await world.run(
+      ...words,
+      ...(signs ? ['--key', keyFile(world, words[0] === 'propose' ? 'bob of alpha' : 'ann of beta')] : []),
+    );
     return { ...ran, rounds, processes: started.length };
   };
   return { ...made, world, run };
@@ -115,7 +118,7 @@ test('P3: state that is older than the read barrier is not shown', async () => {
     return get(to, asked);
   };
   world.transport = transport;
-  expect((await world.run('proposals', '-o=name')).out).toBe('proposal/2\nproposal/1\n');
+  expect(await world.run('proposals', '-o=name')).toEqual({ code: 0, out: 'proposal/2\nproposal/1\n', err: '' });
 });
 
 test('a vote that arrives while the voter types the passphrase is in the review', async () => {
