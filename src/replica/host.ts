@@ -160,6 +160,8 @@ export class ConsensusHost {
   /** Stops taking part. Everything decided is durable when it resolves. */
   async stop(): Promise<void> {
     const { fence, gossip, engine, catchingUp, signatures, pipeline } = this.#components;
+    // A backup has only the database.
+    if (this.hasOpenBlock) await this.readBarrier(openBlockWaitMs);
     clearInterval(this.#housekeeping);
     fence?.stop();
     gossip.stop();

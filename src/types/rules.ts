@@ -146,6 +146,8 @@ export const SINCE_VERSION = {
   loopingControllers: 12,
   /** Rare records link to the previous one of their topic, and the state lists unusual proposals. */
   topics: 12,
+  /** A sole validator answers from an open block. Until this vote it may go back to a release that cannot read such a block in its consensus log. */
+  openBlocks: 12,
 } as const;
 
 /** The rules of the last release. A chain with older rules can only be read, exported, verified, backed up and voted to newer ones. */

@@ -17,9 +17,9 @@ const backgroundWritesMin = 128;
 
 /**
  * A body would have to wait for the transaction of a lingering layer, which writes a page for nearly every row. So while bodies keep coming, the layer
- * lingers again, within these limits. Consensus would stop if many more blocks waited.
+ * lingers again, within these limits. A backup lacks what lingers, and consensus would stop if many more blocks waited.
  */
-export const LINGER_AGAIN = { timesMax: 20, writesMax: 4_096, batchesMax: 24 };
+const LINGER_AGAIN = { timesMax: 4, writesMax: 4_096, batchesMax: 24 };
 
 export interface KeyRange {
   /** Inclusive lower bound. */

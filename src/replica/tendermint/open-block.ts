@@ -5,6 +5,7 @@
 import { finish } from '../../math/steps.ts';
 import type { BlockInProgress, ExecutedBlock, ExecutedTx } from '../../ports/application.ts';
 import type { Hash } from '../../types/brand.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
 import type { ConsensusState } from '../../consensus/index.ts';
 import { nextBlockTerms } from '../ordering/block-builder.ts';
 import type { EarlyDecisions, OnAdmitted, OrderingContext } from '../ordering/ordering.ts';
@@ -127,7 +128,8 @@ export class OpenBlock implements EarlyDecisions {
   /** Readers of a chain without receipts expect a record as soon as its change is answered. */
   #isPossible(): boolean {
     const { app } = this.#deps;
-    return app.info().validators.length === 1 && (app.epoch?.() ?? null) !== null;
+    const { validators, appVersion } = app.info();
+    return validators.length === 1 && appVersion >= SINCE_VERSION.openBlocks && (app.epoch?.() ?? null) !== null;
   }
 
   /** Whether this node may sign at the next height, and has not begun to. */

@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import * as fc from 'fast-check';
 import { openDatabaseForReading, Table } from '../../../src/db/index.ts';
-import { LINGER_AGAIN } from '../../../src/db/lmdb/table.ts';
 import { hashKey, numberKey, stateBucketKey } from '../../../src/db/lmdb/key.ts';
 import { RewritableLmdb } from '../../../src/db/lmdb/rewrite.ts';
 import { blockOf, chain, hashOf, minuteOf, opened, temporaryFolder } from './fixture.ts';
@@ -393,7 +392,8 @@ test('a write lingers again while bodies keep going ahead of it, but not for eve
     if (isWritten) break;
     vi.advanceTimersByTime(100);
   }
-  expect(bodies).toBe(LINGER_AGAIN.timesMax + 1);
+  // Half a second, which a backup may lack.
+  expect(bodies).toBe(5);
 });
 
 test('P8: a write that fails ahead of lingering ones fails them too', async () => {

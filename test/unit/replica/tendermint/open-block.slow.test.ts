@@ -1,12 +1,13 @@
 import { cpSync } from 'node:fs';
 import { setImmediate as turn } from 'node:timers/promises';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { nodeDisk, openWal, type Disk } from '../../../../src/db/index.ts';
+import { nodeDisk, openDatabaseForReading, openWal, type Disk } from '../../../../src/db/index.ts';
 import { decodeLeaf, transactionHash } from '../../../../src/ledger/index.ts';
 import type { ConsensusHost } from '../../../../src/replica/host.ts';
 import type { SubmitOutcome } from '../../../../src/replica/pool/submitter.ts';
 import { BURST, openMs } from '../../../../src/replica/tendermint/open-block.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { alone, changeOf, sha256, signerOf, START_MS, type TestChain } from '../../state-machine/test-chain.ts';
 import { hosted } from '../hosted.ts';
 import { temporaryFolder } from '../snapshot/snapshot-fixture.ts';
@@ -45,21 +46,27 @@ async function start(chain: TestChain, dir = temporaryFolder(), afterSync = (): 
   };
   const vote = { ...key, sign };
   const world = { openWal: ((path, options) => openWal(path, { ...options, disk })) as typeof openWal };
-  const { host, fatal } = await hosted(dir, undefined, { chain, vote, world });
-  // The database writes the last blocks after a timer.
-  onTestFinished(() => host.store.local.put('end', new Uint8Array()));
-  return { host, dir, cost, fatal };
+  const { host, stop, fatal } = await hosted(dir, undefined, { chain, vote, world });
+  // The database writes the last blocks after a timer, and timers of the test stand still.
+  const end = async (): Promise<void> => {
+    const run = { isOver: false };
+    const stopped = stop().finally(() => (run.isOver = true));
+    for (; !run.isOver && vi.isFakeTimers(); await turn()) vi.advanceTimersByTime(1);
+    await stopped;
+  };
+  onTestFinished(end);
+  return { host, end, dir, cost, fatal };
 }
 
 /** A node whose members have approved all `changes`. */
-async function approved(receipts = true) {
+async function approved(receipts = true, appVersion: number = SINCE_VERSION.openBlocks) {
   vi.useFakeTimers({
     now: START_MS,
     toFake: ['Date', 'performance', 'setTimeout', 'clearTimeout', 'setInterval', 'clearInterval'],
   });
   onTestFinished(() => void vi.useRealTimers());
   const policies = [{ name: 'production', spec: policy }];
-  const chain = alone({ orgs: ['alpha'], policies, ...(receipts && { params: { receipts } }) }).ready();
+  const chain = alone({ orgs: ['alpha'], appVersion, policies, ...(receipts && { params: { receipts } }) }).ready();
   chain.propose('alpha', changes);
   chain.held(1, ['alpha']);
   const started = await start(chain);
@@ -98,7 +105,7 @@ async function inBurst() {
   return started;
 }
 
-function expectRecorded(host: ConsensusHost, answers: readonly Committed[]): void {
+function expectRecorded(host: Pick<ConsensusHost, 'store'>, answers: readonly Committed[]): void {
   const records = answers.map(({ leaf }) => {
     const decoded = decodeLeaf(host.store.readLeaf(leaf)!);
     if (decoded.kind !== 'transaction') throw new Error(`leaf ${leaf} is a block's`);
@@ -146,6 +153,11 @@ describe('an approved write on one node', () => {
     const { writeAll } = await approved(false);
     expect((await writeAll(0, 20)).cost.blocks).toBe(20);
   });
+
+  test('P9: always waits for its block under rules that an earlier release can run', async () => {
+    const { writeAll } = await approved(true, SINCE_VERSION.openBlocks - 1);
+    expect((await writeAll(0, 20)).cost.blocks).toBe(20);
+  });
 });
 
 describe('an open block', () => {
@@ -171,6 +183,15 @@ describe('an open block', () => {
     expectRecorded(host, answers);
   });
 
+  test('P3: is in the database when the node has stopped', async () => {
+    const { dir, end, writeAll } = await inBurst();
+    const { answers } = await writeAll(20, 3);
+    await end();
+    const store = await openDatabaseForReading(dir);
+    onTestFinished(() => store.close());
+    expectRecorded({ store }, answers);
+  });
+
   test('takes no change after its time, even if its timer is late', async () => {
     const { writeAll } = await inBurst();
     const [first] = (await writeAll(20, 1)).answers;
@@ -194,10 +215,11 @@ describe('an open block', () => {
     ['before it is closed', false],
     ['when it is decided, and the database lacks it', true],
   ])('P3, P8: keeps every answer true through a crash %s, also if the approval has ended', async (_, isClosed) => {
-    const { host, chain, dir, writeAll } = await approved();
+    const { host, chain, dir, end, writeAll } = await approved();
     const { answers } = await writeAll(0, 20);
     if (isClosed) await host.readBarrier(1_000);
     const left = copyOf(dir);
+    await end();
     // The real time is more than a year later.
     vi.useRealTimers();
     const after = await start(chain, left);
@@ -207,9 +229,10 @@ describe('an open block', () => {
   });
 
   test('P3: keeps them through a second crash while the next start decides the block', async () => {
-    const { chain, dir, writeAll } = await approved();
+    const { chain, dir, end, writeAll } = await approved();
     const { answers } = await writeAll(0, 20);
     const left = copyOf(dir);
+    await end();
     vi.useRealTimers();
     const images: string[] = [];
     const second = await start(chain, left, () => images.push(copyOf(left)));
