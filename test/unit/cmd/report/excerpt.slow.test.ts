@@ -8,7 +8,7 @@ import { ChainReader } from '../../../../src/client/reader.ts';
 import { upgradeMark } from '../../../../src/ledger/app-version.ts';
 import type { CertifiedHead } from '../../../../src/ledger/index.ts';
 import type { RecordPage } from '../../../../src/ports/api-backend.ts';
-import type { OrgId } from '../../../../src/types/brand.ts';
+import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { decide } from '../../modules/committee/set-changes.ts';
 import { changeOf, CLUSTER, notPersisted, persisted, sha256 } from '../../state-machine/test-chain.ts';
@@ -137,4 +137,32 @@ describe('a node that leaves something out of an excerpt', () => {
     const { rows } = await audited.report('-n=prod-web');
     expect(rows.filter((row) => row.record === record)).toMatchObject([{ stored: 'yes' }]);
   });
+});
+
+test('a node cannot hide a blind observer by attaching its old report to a record', async () => {
+  const audited = Audited.found({ appVersion: 11 });
+  const { chain, node } = audited;
+  const say = (sees: boolean): readonly number[] =>
+    ['alpha', 'beta', 'gamma', 'delta'].map((name) => {
+      const sequence = chain.app.observationSequence(CLUSTER, name) + 1;
+      const index = chain.app.info().state.logSize;
+      chain.run({ kind: 'observation', node: name as ValidatorId, cluster: CLUSTER, sequence, results: [], sees });
+      return index;
+    });
+  const old = say(true);
+  audited.later(DAY_MS);
+  say(false);
+  expect(decide(chain, [{ type: 'tombstone', body: upgradeMark(sha256, 12), replaces: null }])).toBe('EXECUTED');
+  audited.later(DAY_MS);
+  audited.change('dev');
+  const records = node.records.bind(node);
+  const all = await records({ filter: { by: 'all' }, before: chain.app.info().state.logSize, limit: 500 });
+  const observations = all.items.filter(({ index }) => old.includes(index));
+  expect(observations).toHaveLength(4);
+  node.records = async (query) => {
+    const page = await records(query);
+    if (query.filter.by !== 'namespace' || page.items.length === 0) return page;
+    return { ...page, items: page.items.map((item) => ({ ...item, observations: old })), observations };
+  };
+  await expectSameReport(audited, { namespace: 'dev' });
 });

@@ -50,7 +50,9 @@ export async function excerptOf(
   if (walk.isTooLong) return undefined;
   const { records } = walk;
   const times = await reader.times(records);
-  const reports = records.flatMap(({ observations }) => observations).filter(({ index }) => index < range.to);
+  const reports = records
+    .flatMap(({ observations }) => observations)
+    .filter((report) => report.index >= from && report.index < range.to && onlySaysStored(report));
   const all = new Map([...reports, ...records].map((record) => [record.index, record]));
   const sorted = [...all.values()].toSorted((a, b) => a.index - b.index);
   const blocks: BlockPart[] = [];
@@ -65,6 +67,10 @@ export async function excerptOf(
   );
   return { from, blocks, proposals };
 }
+
+/** A node can attach any record of the log. The others would get a false time, and those that matter have a topic. */
+const onlySaysStored = ({ leaf, transaction }: LoggedRecord): boolean =>
+  transaction.payload.kind === 'observation' && leaf.prev.topic === undefined;
 
 const topicList = (topic: Topic): List => ({ by: 'topic', key: topic, latestKey: topicKey(topic) });
 
