@@ -15,7 +15,8 @@ export function changeTitle({ operation, group, resource, subresource, namespace
   return `${operation} ${kind} ${isInside ? `${namespace}/` : ''}${name}`.trimEnd();
 }
 
-const TITLE = /^(CREATE|UPDATE|DELETE|CONNECT) ([^ ./]+)(?:\.([^ /]+))?(?:\/(\S+))?(?: (?:([^/]+)\/)?(.*))?$/s;
+/** No name has a slash. A title with a further one has a made-up subresource, and could seem to be about another namespace. */
+const TITLE = /^(CREATE|UPDATE|DELETE|CONNECT) ([^ ./]+)(?:\.([^ /]+))?(?:\/(\S+))?(?: (?:([^/]+)\/)?([^/]*))?$/;
 
 /** Decodes the stored title, which is all that a proposal keeps of its first change. Undefined for any other text that a proposer has signed. */
 export function titledChange(title: string): TitledChange | undefined {

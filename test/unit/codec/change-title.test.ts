@@ -24,3 +24,7 @@ test.each([
 test('any other title of a proposer names no change', () => {
   expect(titledChange('FIX the shop')).toBeUndefined();
 });
+
+test('a made-up subresource cannot move a change to another namespace', () => {
+  expect(titledChange(changeTitle({ ...WEB, subresource: 'x other/y' }))).toBeUndefined();
+});
