@@ -26,8 +26,12 @@ const passedOn: readonly (keyof KubectlOptions)[] = [
   'certificateAuthority', 'clientCertificate', 'clientKey', 'insecureSkipTlsVerify', 'disableCompression', 'cacheDir', 'requestTimeout',
 ]; // prettier-ignore
 
-/** Their built-in kinds are the same in every cluster, so no kubectl has to ask for them. */
-const ALWAYS_SERVED: ReadonlySet<string> = new Set(['v1', 'apps/v1', 'batch/v1']);
+/** The usual kinds of groups that every API server has, so they need no discovery. */
+const ALWAYS_SERVED: ReadonlyMap<string, readonly string[]> = new Map([
+  ['v1', ['ConfigMap', 'Namespace', 'PersistentVolumeClaim', 'Pod', 'Secret', 'Service', 'ServiceAccount']],
+  ['apps/v1', ['DaemonSet', 'Deployment', 'StatefulSet']],
+  ['batch/v1', ['CronJob', 'Job']],
+]);
 
 /** Objects on one page of a list. Even with objects of 1 MiB, kubectl and this process have enough memory for a page. */
 const listedAtOnceMax = 100;
@@ -284,10 +288,8 @@ export class KubeApi implements ClusterReader {
 
   /** The resource of a kind; undefined if the API server does not serve it. */
   async resourceOf(apiVersion: string, kind: string): Promise<ServedResource | undefined> {
-    if (ALWAYS_SERVED.has(apiVersion) && /^[A-Z]/.test(kind)) {
-      const { isCustom, ...builtIn } = resourceOfKind(apiVersion.split('/').at(-2) ?? '', kind);
-      if (isCustom !== true) return { ...builtIn, version: 'v1', kind };
-    }
+    if (ALWAYS_SERVED.get(apiVersion)?.includes(kind))
+      return { ...resourceOfKind(apiVersion.split('/').at(-2) ?? '', kind), version: 'v1', kind };
     const known = (await this.#preferred)?.filter((one) => one.kind === kind && apiVersionOf(one) === apiVersion);
     if (known?.length === 1) return known[0];
     return (await this.#resources(apiVersion)).find((resource) => resource.kind === kind);
