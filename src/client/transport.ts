@@ -8,8 +8,8 @@ import type { Hash } from '../types/brand.ts';
 /** More than a page of 500 records of 65,535 bytes in base64. */
 const answerBytesMax = 64 * 1024 * 1024;
 
-/** Connections to one node. They stay open, because a TLS handshake takes longer than some answers. A read barrier sends three requests at once. */
-const socketsMax = 3;
+/** Connections to one node. They stay open, because a TLS handshake takes longer than some answers. A read barrier sends three requests at once, and must not hold up all others if the node hangs. */
+const socketsMax = 4;
 
 /** Less than the 75 s after which a node closes an idle connection, and than the 60 s of common load balancers. */
 const IDLE_MS_MAX = 30_000;
