@@ -156,7 +156,8 @@ test('a node cannot hide a blind observer by attaching its old report to a recor
   audited.later(DAY_MS);
   audited.change('dev');
   const records = node.records.bind(node);
-  const all = await records({ filter: { by: 'all' }, before: chain.app.info().state.logSize, limit: 500 });
+  const everything = { withBlocks: false, sinceMs: null, untilMs: null, before: null, limit: 500 };
+  const all = await records({ filter: { by: 'all' }, ...everything });
   const observations = all.items.filter(({ index }) => old.includes(index));
   expect(observations).toHaveLength(4);
   node.records = async (query) => {
