@@ -42,14 +42,24 @@ test('P6: the young generation can grow to its full size, in the process and in 
 });
 
 test('the young generation does not grow while it is held, and grows after that', () => {
+  // V8 exceeds any size while it marks the old generation, so the smallest one is the size that it keeps.
   const code = `
     import { holdYoungGeneration, limitHeapGrowth } from ${JSON.stringify(HEAP)};
     holdYoungGeneration();
     ${WORK}
+    const keptSize = async () => {
+      const sizes = [];
+      for (let n = 0; n < 80; n += 1) {
+        work();
+        await new Promise((resolve) => setTimeout(resolve, 1));
+        sizes.push(young());
+      }
+      return Math.min(...sizes.slice(40));
+    };
+    console.log(await keptSize());
     limitHeapGrowth();
-    for (let n = 0; n < 80; n += 1) await new Promise((resolve) => setTimeout(() => resolve(work()), 1));
-    console.log(most);`;
-  const [held = 0, limited = 0] = megabytesOf(code);
+    console.log(await keptSize());`;
+  const [, held, limited] = megabytesOf(code);
   expect(held).toBeLessThan(10);
   expect(limited).toBeGreaterThan(10);
 });
