@@ -111,7 +111,9 @@ async function wait(ms: number): Promise<void> {
 }
 
 function propose(): string {
-  const id = chain.review(changeOf(`v${chain.app.info().height}`, { user: 'ann@beta' })).result.proposal ?? 0;
+  // Each is about an object of its own, so that none replaces an earlier one.
+  const name = `v${chain.app.info().height}`;
+  const id = chain.review(changeOf(name, { name, user: 'ann@beta' })).result.proposal ?? 0;
   chain.held(id);
   // The message waits for further refusals.
   chain.advance(10_000);
