@@ -4,6 +4,7 @@ import { ChainError, isChainError } from '../errors/chain-error.ts';
 import { orUndefined } from '../errors/or-undefined.ts';
 import { isLive } from '../governance/transitions.ts';
 import { decodeArchived, verifyArchived, type Archived } from '../ledger/archive.ts';
+import { chunksOf } from '../math/chunks.ts';
 import { decodeDetails, hashOfDetails } from '../modules/proposals/details.ts';
 import { parseDocument } from '../execution/documents.ts';
 import { proposalKey } from '../modules/proposals/state-keys.ts';
@@ -400,6 +401,3 @@ export class ChainReader extends LogReader {
 function checkpointOf(note: string): { readonly size: number } {
   return parseCheckpointText(parseNote(note).text);
 }
-
-const chunksOf = <T>(items: readonly T[], size: number): readonly (readonly T[])[] =>
-  Array.from({ length: Math.ceil(items.length / size) }, (_, i) => items.slice(i * size, (i + 1) * size));

@@ -1,4 +1,5 @@
 /** Editions 1 to 4 spell out each exclusion as an expression. They are generated only to recognise installed entries, so the output never changes. */
+import { chunksOf } from '../../math/chunks.ts';
 import { CLOUD_USERS } from '../exclusions/cloud-controllers.ts';
 import { usersOf, type Actor, type Exclusion } from '../exclusions/exclusion.ts';
 import { EXCLUSIONS } from '../exclusions/exclusion-list.ts';
@@ -51,10 +52,7 @@ function hasOwnName([entry]: readonly Exclusion[]): boolean {
 
 /** Each condition is true for a write by any other actor. */
 function partsOf(byActor: readonly (readonly Exclusion[])[]): readonly MatchCondition[] {
-  const parts = Array.from({ length: Math.ceil(byActor.length / ACTORS_IN_PART) }, (_, i) =>
-    byActor.slice(i * ACTORS_IN_PART, (i + 1) * ACTORS_IN_PART),
-  );
-  return parts.map((part, i) => ({
+  return chunksOf(byActor, ACTORS_IN_PART).map((part, i) => ({
     name: `written-by-controllers-${i + 1}`,
     expression: [`!(${oneOf(USER, namesOf(part))})`, ...part.map(anyEntry)].join(' ||\n'),
   }));

@@ -2,6 +2,7 @@
 import { RBAC_GROUP, TOKEN_SECRET } from '../../governance/rights.ts';
 import type { Selector } from '../../governance/policy.ts';
 import { recoveryNamespaces } from '../../governance/zone.ts';
+import { chunksOf } from '../../math/chunks.ts';
 import { BUILT_IN_WORKLOADS } from './acts.ts';
 import type { Rules } from './requests.ts';
 import { inGroup } from './selectors.ts';
@@ -25,10 +26,7 @@ function patternsFor({ cluster }: Rules, places: readonly Place[]): Record<'name
 
 function byNames(entry: Selector, given: readonly string[]): readonly Selector[] {
   const names = [...new Set(given)].sort();
-  return Array.from({ length: Math.ceil(names.length / NAMES_MAX) }, (_, i) => ({
-    ...entry,
-    names: names.slice(i * NAMES_MAX, (i + 1) * NAMES_MAX),
-  }));
+  return chunksOf(names, NAMES_MAX).map((some) => ({ ...entry, names: some }));
 }
 
 /** Deletions, scaling and the annotations of network drivers stay free. */

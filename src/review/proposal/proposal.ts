@@ -1,4 +1,5 @@
 import type { ChainReader } from '../../client/reader.ts';
+import type { StateValues } from '../../client/state-values.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { mayVote } from '../../governance/author.ts';
@@ -52,14 +53,11 @@ export interface LoadedProposal {
 
 /** Throws CLI_NOT_FOUND if it is proven not to exist, and CLI_NOT_ARCHIVED. */
 export async function loadProposal(reader: ChainReader, id: number, inFull = true): Promise<LoadedProposal> {
-  const [loaded] = await loadProposals(reader, [id], inFull);
-  if (loaded !== undefined) return loaded;
-  const { last } = await proposalIds(reader);
-  if (id > last) throw new ChainError('CLI_NOT_FOUND', { what: `proposal/${id}` });
-  // It may have been opened between the two reads.
-  const [again] = await loadProposals(reader, [id], inFull);
-  if (again === undefined) throw new ChainError('CLI_NOT_ARCHIVED', { proposal: id });
-  return again;
+  const { values } = await reader.state([proposalKey(id), KEY.meta]);
+  if (id > lastProposal(values)) throw new ChainError('CLI_NOT_FOUND', { what: `proposal/${id}` });
+  const [loaded] = await loadFrom(reader, values, [id], inFull);
+  if (loaded === undefined) throw new ChainError('CLI_NOT_ARCHIVED', { proposal: id });
+  return loaded;
 }
 
 /** Without those that do not exist, or that no node has in its archive. A list needs neither bodies nor the use of each change; `inFull` requests these too. */
@@ -70,7 +68,18 @@ export async function loadProposals(
 ): Promise<readonly LoadedProposal[]> {
   if (ids.length === 0) return [];
   const { values } = await reader.state([...ids.map(proposalKey), KEY.meta]);
-  const last = documentOf(values, KEY.meta)?.proposals ?? 0;
+  return loadFrom(reader, values, ids, inFull);
+}
+
+const lastProposal = (values: StateValues['values']): number => documentOf(values, KEY.meta)?.proposals ?? 0;
+
+async function loadFrom(
+  reader: ChainReader,
+  values: StateValues['values'],
+  ids: readonly number[],
+  inFull: boolean,
+): Promise<readonly LoadedProposal[]> {
+  const last = lastProposal(values);
   const gone = ids.filter((id) => id > 0 && id <= last && values.get(proposalKey(id)) === undefined);
   const archived = new Map((gone.length === 0 ? [] : await reader.archived(gone)).map((past) => [past.proposal, past]));
   const found = ids.flatMap((id) => {
@@ -136,7 +145,7 @@ export async function proposalIds(
 ): Promise<{ readonly last: number; readonly live: readonly number[] }> {
   const { values } = await reader.state([KEY.meta, LIVE_PROPOSALS_KEY]);
   return {
-    last: documentOf(values, KEY.meta)?.proposals ?? 0,
+    last: lastProposal(values),
     live: documentOf(values, LIVE_PROPOSALS_KEY) ?? [],
   };
 }

@@ -3,6 +3,7 @@ import { orUndefined } from '../../../../src/errors/or-undefined.ts';
 import { isOfProgram, peopleFirst } from '../../../../src/governance/progress/attention.ts';
 import { fitsFilter, listingOf } from '../../../../src/governance/progress/listing.ts';
 import { isLive } from '../../../../src/governance/transitions.ts';
+import { chunksOf } from '../../../../src/math/chunks.ts';
 import type { ProposalFilter } from '../../../../src/modules/proposals/types.ts';
 import { loadProposals, proposalIds, type LoadedProposal } from '../../../../src/review/proposal/proposal.ts';
 
@@ -51,7 +52,7 @@ export async function findProposals(reader: ChainReader, search: Search): Promis
     const named = await reader.searchProposals({ states, author, before, limit: limit + 1 }).catch(orUndefined);
     // If no node has the whole archive, reading them all shows which ones are missing.
     const older = (named ?? idsBefore(before, Infinity)).filter((id) => id < before && !first.has(id));
-    for (const page of pagesOf([...new Set(older)])) {
+    for (const page of chunksOf([...new Set(older)], PAGE)) {
       await read(page);
       if (isFilledAbove(Math.min(...page))) break;
     }
@@ -79,13 +80,10 @@ function chosen(fitting: readonly LoadedProposal[], limit: number): readonly Loa
 
 async function inFull(reader: ChainReader, shown: readonly LoadedProposal[]): Promise<readonly LoadedProposal[]> {
   const found: LoadedProposal[] = [];
-  for (const page of pagesOf(shown.map(({ proposal }) => proposal.id)))
-    found.push(...(await loadProposals(reader, page, true)));
+  const ids = shown.map(({ proposal }) => proposal.id);
+  for (const page of chunksOf(ids, PAGE)) found.push(...(await loadProposals(reader, page, true)));
   return found;
 }
 
 const idsBefore = (before: number, max: number): readonly number[] =>
   Array.from({ length: Math.min(before - 1, max) }, (_, i) => before - 1 - i);
-
-const pagesOf = (ids: readonly number[]): readonly (readonly number[])[] =>
-  Array.from({ length: Math.ceil(ids.length / PAGE) }, (_, page) => ids.slice(page * PAGE, (page + 1) * PAGE));
