@@ -1,4 +1,5 @@
 /** Other live proposals for the same things, and what follows from that under their approval scopes. */
+import { at } from '../../change/json.ts';
 import { objectNames } from '../../client/sentences/objects.ts';
 import { boundDigest } from '../../codec/change-digest.ts';
 import { counted, someOf } from '../../codec/english.ts';
@@ -13,6 +14,7 @@ import { auditKey } from '../../schema/audit-keys.ts';
 import { joined, named, say, words, type Text } from '../../text/sentence.ts';
 import type { ChangeAttributes, ObjectPlace } from '../../types/change.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
+import type { Json } from '../../types/json.ts';
 import type { BoundChange } from '../bases/checked-base.ts';
 import { mapConcurrently, READ_AT_ONCE_MAX } from '../chain/concurrency.ts';
 import { documentsBy } from '../chain/state-documents.ts';
@@ -75,12 +77,16 @@ function remarkOn({ proposal, act, endsOurs, endsTheirs, isHarmless }: Rival): R
 const needsItsVersion = (change: ConfigChange): boolean =>
   'replaces' in change || change.type === 'votes-required-put' || change.type === 'engine-set';
 
+/** Two proposals that govern different namespaces may both bring the same policy `cluster-wide`, and `putPolicy` lets both pass. */
+const isSharedPolicy = (change: ConfigChange, likeness: number): boolean =>
+  likeness === LIKENESS.same && change.type === 'policy-put' && at(change.spec as Json, 'require', 'committee') === true;
+
 function configRival(own: readonly ConfigChange[], proposal: Proposal): Rival | undefined {
   const pairs = own.flatMap((ours) => {
     const one = comparableConfig(ours);
     return proposal.config
       .map((theirs) => ({ ours, theirs, name: one.name, likeness: likenessOf(one, comparableConfig(theirs)) }))
-      .filter(({ likeness }) => likeness !== LIKENESS.unrelated);
+      .filter(({ likeness }) => likeness !== LIKENESS.unrelated && !isSharedPolicy(ours, likeness));
   });
   if (pairs.length === 0) return undefined;
   return {

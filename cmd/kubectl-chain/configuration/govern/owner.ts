@@ -5,6 +5,7 @@ import { usageError } from '../../../../src/errors/usage-error.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';
 import { teamRule } from '../../../../src/governance/teams/owners.ts';
 import { readTeams } from '../../../../src/review/chain/staff.ts';
+import { liveProposals } from '../../../../src/review/configuration/live-proposals.ts';
 import { withExtrasOf } from '../../../../src/review/configuration/policies/handover.ts';
 import { didYouMean } from '../../../../src/text/nearest.ts';
 import type { Team } from '../../../../src/types/chain.ts';
@@ -19,6 +20,11 @@ export async function existingTeam(session: Session, name: string, appVersion: n
   const teams = await readTeams(session);
   const team = teams.find((one) => one.name === name);
   if (team !== undefined) return team;
+  const creating = (await liveProposals(session.reader)).find(({ config }) =>
+    config.some((change) => change.type === 'team-put' && change.name === name),
+  );
+  if (creating !== undefined)
+    throw usageError(`team ${name} exists only once proposal/${creating.id} is in force. Run this command again then`);
   const known = teams.map((one) => one.name);
   throw usageError(
     `there is no team ${name}${didYouMean(name, known)}. To create it, run \`kubectl chain propose team ${name} --add NAME\``,

@@ -129,6 +129,28 @@ test.each([
   expect(await propose(line)).toMatchObject({ code: 1, out: '', err: expect.stringContaining(problem) });
 });
 
+test('a team that still waits for its votes is named with its proposal, and is not to be created again', async () => {
+  const { propose } = await company();
+  const { out: id } = await propose('search --add ann,bob', 'team');
+  const { code, err } = await propose('search --team search');
+  expect(code).toBe(1);
+  expect(oneLine(err)).toContain(`team search exists only once proposal/${id} is in force`);
+  expect(err).not.toContain('To create it');
+});
+
+test('two teams can get their namespaces at the same time, and neither review says otherwise', async () => {
+  const { world, chain, propose } = await company();
+  const ids = [(await propose('pay --team pay')).out, (await propose('shop --team shop')).out];
+  for (const id of ids) {
+    const shown = oneLine((await world.run('show', `proposal/${id}`)).out);
+    expect(shown).toContain('policy cluster-wide');
+    expect(shown).not.toContain('also changes');
+  }
+  for (const id of ids) for (const member of ['ann', 'bob']) chain.vote('alpha', Number(id), { member });
+  chain.advance(1_000).block();
+  expect(ids.map((id) => chain.state(Number(id)))).toEqual(['EXECUTED', 'EXECUTED']);
+});
+
 const written = { clusters: ['*'], match: [{ namespaces: ['pay'] }], owner: 'pay' };
 
 test("a written policy with an owner has the team's rule unless it names approvers", () => {
