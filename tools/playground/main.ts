@@ -131,17 +131,19 @@ async function up(dir: string, values: Values): Promise<void> {
   onProgress('ready');
   const { layout, cluster, state } = playground;
   const aboutPage = [
-    `# the voting page is at ${state.page?.url}. To allow passkeys in shop, and to add Bob's:`,
-    '#   kubectl chain propose govern shop --passkeys 1 --context alice --key alice   # then approve it as alice and bob',
-    '#   kubectl chain keys passkey --context bob --key bob',
+    `The voting page is at ${state.page?.url}. To allow passkeys in shop, and to add Bob's:`,
+    '  kubectl chain propose govern shop --passkeys 1 --context alice --key alice   # then approve it as alice and bob',
+    '  kubectl chain keys passkey --context bob --key bob                           # open its link on this machine',
+    '',
   ];
+  // The manual passes standard output to `eval`, where nobody sees it.
+  if (state.page !== undefined) process.stderr.write(aboutPage.join('\n'));
   process.stdout.write(
     [
       `export PATH=${layout.binDir}:$PATH`,
       `export KUBECONFIG=${cluster.kubeconfig}`,
       `export KUBECTL_CHAIN_HOME=${layout.chainHome}`,
       `export KUBECTL_CHAIN_PASSPHRASE_FILE=${layout.passphraseFile}`,
-      ...(state.page === undefined ? [] : aboutPage),
       `# everything else is in ${layout.envFile}`,
       '',
     ].join('\n'),
