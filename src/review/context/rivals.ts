@@ -79,7 +79,9 @@ const needsItsVersion = (change: ConfigChange): boolean =>
 
 /** Two proposals that govern different namespaces may both bring the same policy `cluster-wide`, and `putPolicy` lets both pass. */
 const isSharedPolicy = (change: ConfigChange, likeness: number): boolean =>
-  likeness === LIKENESS.same && change.type === 'policy-put' && at(change.spec as Json, 'require', 'committee') === true;
+  likeness === LIKENESS.same &&
+  change.type === 'policy-put' &&
+  at(change.spec as Json, 'require', 'committee') === true;
 
 function configRival(own: readonly ConfigChange[], proposal: Proposal): Rival | undefined {
   const pairs = own.flatMap((ours) => {

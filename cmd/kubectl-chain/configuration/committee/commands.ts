@@ -149,10 +149,11 @@ export const committeeCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'propose team <name>',
-    description: 'propose to create, change or delete a team that policies can name as approvers',
+    description: 'propose to create, change or delete a team, which can own namespaces or approve under a policy',
     examples: [
-      ['Propose a new team, or more members for a team', 'propose team database --add alpha/alice,beta/bob'],
-      ['Propose to replace a member', 'propose team database --remove beta/bob --add gamma/carol'],
+      ['Propose a new team, or more members for a team', 'propose team pay --add ian,joy,kim'],
+      ['Propose to replace a member', 'propose team pay --remove kim --add dave'],
+      ['Propose a team whose members belong to several companies', 'propose team database --add alpha/alice,beta/bob'],
     ],
     flags: (command) =>
       proposalFlags(command)
