@@ -51,7 +51,10 @@ export interface Opened {
  */
 export class ReplicaComponents {
   readonly app: Application & LedgerReader;
-  readonly mempool = new Mempool();
+  readonly mempool = new Mempool(undefined, (hash) => {
+    this.gossip.forget(hash);
+    this.submitter.dropped(hash);
+  });
   readonly mesh: Mesh;
   readonly gossip: TransactionGossip;
   readonly submitter: Submitter;

@@ -111,8 +111,19 @@ export class ConsensusHost {
     const { gossip, receipts } = this.#components;
     gossip.repush();
     receipts.check();
-    for (const { hash } of this.mempool.expire(Date.now(), expiryGraceMs)) gossip.forget(hash);
-    for (const { hash } of this.mempool.expireEpochsBefore(this.app.epoch()?.from ?? 0)) gossip.forget(hash);
+    this.mempool.expire(Date.now(), expiryGraceMs);
+    this.mempool.expireEpochsBefore(this.app.epoch()?.from ?? 0);
+  }
+
+  /**
+   * Nodes often race with their duties: one handover is enough, and a quorum of reports ends an epoch. A proposer drops the losers only from its own
+   * pool, and a node that joins never proposes. So each node checks after every block whether its own can still get into one.
+   */
+  #dropOvertakenDuties(): void {
+    for (const hash of this.submitter.duties) {
+      const tx = this.mempool.get(hash);
+      if (tx !== undefined && !this.app.checkTx(tx.bytes, Date.now()).ok) this.mempool.drop(hash);
+    }
   }
 
   #measure(): void {
@@ -150,6 +161,7 @@ export class ConsensusHost {
     haltState.checkVersion(this.app);
     for (const { hash } of executed.txs) gossip.forget(hash);
     this.submitter.onCommitted(executed);
+    this.#dropOvertakenDuties();
     this.#components.receipts.onCommitted(executed);
     this.#components.readIndex.onCommitted();
     this.#options.metrics.height.set(header.height);

@@ -2,10 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { FIRST_SELECTED_SEED } from '../seed.ts';
 import { total } from './runner/coverage.ts';
 import { firstViolation } from './runner/report.ts';
+import { faultKinds } from './scenarios/faults.ts';
 import type { SimOptions } from './world/world.ts';
 
 const FIXED_SEEDS = 12;
 const SELECTED_SEEDS = 4;
+const PLANNED_SEEDS = 8;
 
 const run = (seed: number): SimOptions => ({
   seed,
@@ -26,5 +28,19 @@ describe('P7 never fork, and P8: the replicas of one company', () => {
     expect(coverage['replicas-shrunk']).toBeGreaterThanOrEqual(3);
     expect(total(fixed.results, 'faults')['volume-lost']).toBeGreaterThanOrEqual(2);
     expect(coverage['recovered-signs']).toBeGreaterThanOrEqual(10);
+  });
+
+  it('scale without refusing a request, or waiting for a transaction that was dropped, if nothing fails', async () => {
+    const planned = [...runs(1, PLANNED_SEEDS), ...runs(FIRST_SELECTED_SEED, 2)].map((options): SimOptions => ({
+      ...options,
+      receipts: 'on',
+      phases: 'short',
+      without: faultKinds,
+    }));
+    const { failure, results } = await firstViolation(planned);
+    expect(failure).toBeNull();
+    const coverage = total(results, 'coverage');
+    expect(coverage['replicas-shrunk']).toBeGreaterThanOrEqual(4);
+    expect(coverage['barrier-passed']).toBeGreaterThanOrEqual(1_000);
   });
 });

@@ -51,7 +51,7 @@ export class StoreConsensus {
   readonly #options: ReplicaOptions;
   readonly #database: StoreDatabase;
   readonly #listener: ConsensusListener;
-  readonly #mempool = new Mempool();
+  readonly #mempool = new Mempool(undefined, (hash) => this.gossip.forget(hash));
   readonly #pipeline: CommitPipeline;
   readonly #applier: BlockApplier;
   readonly #halt: HaltState;
@@ -116,7 +116,7 @@ export class StoreConsensus {
     this.#followPeers();
     this.snapshots.tick();
     this.gossip.repush();
-    for (const { hash } of this.#mempool.expire(now(), expiryGraceMs)) this.gossip.forget(hash);
+    this.#mempool.expire(now(), expiryGraceMs);
     const isBehind = peersHeight > this.app.height || !this.app.hasState;
     this.#stuckTicks = isBehind && !this.isHalted ? this.#stuckTicks + 1 : 0;
     if (this.#stuckTicks >= syncTicks) this.#wantBlocks((peersHeight + 1) as Height, null);

@@ -1,9 +1,10 @@
 import type { Epoch, EpochPayload } from './types.ts';
 import type { Proposal } from '../proposals/types.ts';
 import type { ValidatorId } from '../../types/brand.ts';
+import type { Validator } from '../../types/chain.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { isQuorum } from '../../math/quorum.ts';
+import { quorumOf } from '../../math/quorum.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import { addDue, dueList, removeDue } from '../../execution/due.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
@@ -54,9 +55,23 @@ export function beginClosing(x: Execution): void {
 }
 
 /**
- * A replica that has left can sign nothing more, so it counts as having closed. That is safe for one validator of an epoch: a quorum that has given a
- * receipt shares another validator with the quorum that closes.
+ * Who counts in an epoch, given the newest validator set, and how many of them must say that their receipts are committed.
+ *
+ * A replica that has left can say nothing more, so one voice fewer is needed. That is safe because at most one leaves in an epoch, and replicas do not
+ * lie: a quorum that has given a receipt shares at least two validators with any other quorum, so one of them is still here.
  */
+export function whoCounts(
+  { validators, closed }: Epoch,
+  newest: readonly Pick<Validator, 'id'>[],
+): { readonly members: readonly ValidatorId[]; readonly needed: number } {
+  const left = closed.filter((id) => !newest.some((validator) => validator.id === id));
+  return {
+    members: validators.filter((id) => !left.includes(id)),
+    needed: quorumOf(validators.length) - left.length,
+  };
+}
+
+/** Ends the epoch soon, and marks the replica that leaves it, so that `whoCounts` does without it. */
 export function closeWithout(x: Execution, leaver: ValidatorId): void {
   beginClosing(x);
   const epoch = epochOf(x.docs);
@@ -97,11 +112,12 @@ export function executeEpoch(x: Execution, { node, epoch: from, act }: EpochPayl
  * Whether the epoch ends with this block: a quorum has closed it, or the inclusion window of every mutation receipted before the closing is over. So no
  * validator can block a change of the rules, and nobody must close an epoch whose receipts it has forgotten.
  */
-export function isEpochOver({ height }: Pick<Execution, 'height'>, { closing, closed, validators }: Epoch): boolean {
+export function isEpochOver({ height, docs }: Execution, epoch: Epoch): boolean {
+  const { closing, closed } = epoch;
   if (closing === null) return false;
-  return (
-    isQuorum(closed.length, validators.length) || height >= closing.height + INCLUSION_WINDOW_BLOCKS + BLOCKS_AHEAD_MAX
-  );
+  const { members, needed } = whoCounts(epoch, newestSet(docs).validators);
+  const reports = members.filter((id) => closed.includes(id)).length;
+  return reports >= needed || height >= closing.height + INCLUSION_WINDOW_BLOCKS + BLOCKS_AHEAD_MAX;
 }
 
 /** While an epoch is closing, ticks ask for one block after the other, also on an idle chain. */

@@ -98,7 +98,7 @@ export class BlockBuilder {
       if (taken.has(hash)) continue;
       // One that still passes the check met a limit of the block: it waits for the next.
       if (executed.txs.length > 0 && app.checkTx(bytes, now()).ok) continue;
-      mempool.remove(hash);
+      mempool.drop(hash);
     }
   }
 }

@@ -81,6 +81,7 @@ export class Mempool {
   readonly #pinnedDelay = new BatchDelay(batchDelayMs);
   /** Milliseconds of a clock that never jumps. */
   readonly #clock: () => number;
+  readonly #onDropped: (hash: Hash) => void;
   /** Index of the organisation that the next batch starts with. */
   #turn = 0;
   /**
@@ -89,7 +90,8 @@ export class Mempool {
    */
   #inTime: { readonly atMs: number; readonly users: Map<string, Map<string, number>> } | undefined;
 
-  constructor(clock: () => number = () => performance.now()) {
+  constructor(clock: () => number = () => performance.now(), onDropped: (hash: Hash) => void = () => undefined) {
+    this.#onDropped = onDropped;
     this.#clock = clock;
   }
 
@@ -206,6 +208,13 @@ export class Mempool {
     if (!this.#pinned.delete(hash)) this.#dequeue(tx);
   }
 
+  /** Gives up a transaction that is in no block. Use this instead of `remove`, or whoever waits for it is not told. */
+  drop(hash: Hash): void {
+    if (!this.#byHash.has(hash)) return;
+    this.remove(hash);
+    this.#onDropped(hash);
+  }
+
   /** It leaves the queue of its user. */
   #dequeue(tx: PooledTx): void {
     const { hash } = tx;
@@ -305,23 +314,18 @@ export class Mempool {
     return new PeekableQueue(queues.flatMap((_, index) => queues[(index + this.#turn) % queues.length] ?? []));
   }
 
-  /** Removes and returns transactions that are older than `nowMs - graceMs` and in no block. */
-  expire(nowMs: number, graceMs: number): PooledTx[] {
-    const gone = [...this.#byHash.values()].filter(
-      (tx) => tx.notAfterMs + graceMs < nowMs && !this.#pinned.has(tx.hash),
-    );
-    for (const tx of gone) this.remove(tx.hash);
-    return gone;
+  /** Drops transactions that are older than `nowMs - graceMs` and in no block. */
+  expire(nowMs: number, graceMs: number): void {
+    for (const { hash, notAfterMs } of this.#byHash.values())
+      if (notAfterMs + graceMs < nowMs && !this.#pinned.has(hash)) this.drop(hash);
   }
 
   /**
-   * Removes and returns the reports about earlier epochs. A quorum of reports ends an epoch, and a proposer drops the others only from its own pool:
-   * they would cause an empty block for each validator.
+   * Drops the reports about earlier epochs. A quorum of reports ends an epoch, and a proposer drops the others only from its own pool: they would cause
+   * an empty block for each validator.
    */
-  expireEpochsBefore(current: number): PooledTx[] {
-    const gone = [...this.#byHash.values().filter(({ epoch = current }) => epoch < current)];
-    for (const tx of gone) this.remove(tx.hash);
-    return gone;
+  expireEpochsBefore(current: number): void {
+    for (const { hash, epoch = current } of this.#byHash.values()) if (epoch < current) this.drop(hash);
   }
 
   #countPair(tx: PooledTx, change: 1 | -1): void {

@@ -18,11 +18,14 @@ export type SubmitOutcome =
   /** Refused before it was sent to any node: certainly not recorded. */
   | { readonly kind: 'rejected'; readonly code: ErrorCode; readonly message: string }
   | { readonly kind: 'overloaded'; readonly code: ErrorCode }
-  /** Sent to the validators, but there was no answer in time. */
+  /** Sent to the validators, but there was no answer in time, or this node has dropped it. Another node may still propose it. */
   | { readonly kind: 'unknown'; readonly tx: Hash };
 
-/** `decision`: a first witness (WAITING) is in the log, but its decision is not: keep waiting. `receipts`: the same, or a quorum of receipts. */
-type WaitFor = 'inclusion' | 'decision' | 'receipts';
+/**
+ * `duty`: the inclusion of a transaction of this node itself, for as long as the state accepts it. `decision`: a first witness (WAITING) is in the log,
+ * but its decision is not: keep waiting. `receipts`: the same, or a quorum of receipts.
+ */
+type WaitFor = 'inclusion' | 'duty' | 'decision' | 'receipts';
 
 interface Waiter {
   readonly waitFor: WaitFor;
@@ -43,6 +46,7 @@ export class Submitter {
   readonly #now: () => number;
   readonly #takeEarly: TakeEarly | undefined;
   readonly #waiters = new Map<Hash, Set<Waiter>>();
+  readonly #duties = new Set<Hash>();
   #count = 0;
 
   constructor(gossip: Pick<TransactionGossip, 'submit'>, now: () => number, takeEarly?: TakeEarly) {
@@ -53,6 +57,11 @@ export class Submitter {
 
   get waiting(): number {
     return this.#count;
+  }
+
+  /** The transactions of this node itself that somebody waits for. */
+  get duties(): ReadonlySet<Hash> {
+    return this.#duties;
   }
 
   /**
@@ -101,10 +110,19 @@ export class Submitter {
       if (waiter.waitFor === 'receipts') this.#settle(tx, waiter, { kind: 'receipted', tx });
   }
 
+  /** This node has given it up, so nobody should wait for it until the deadline. */
+  dropped(tx: Hash): void {
+    // A proposer may build its block, and drop the transaction, before `submit` has begun to wait.
+    queueMicrotask(() => this.#giveUp(tx));
+  }
+
   /** Tells every waiting request that its outcome is unknown. */
   stop(): void {
-    for (const [tx, waiters] of this.#waiters)
-      for (const waiter of waiters) this.#settle(tx, waiter, { kind: 'unknown', tx });
+    for (const tx of this.#waiters.keys()) this.#giveUp(tx);
+  }
+
+  #giveUp(tx: Hash): void {
+    for (const waiter of this.#waiters.get(tx) ?? []) this.#settle(tx, waiter, { kind: 'unknown', tx });
   }
 
   #wait(tx: Hash, deadlineMs: number, waitFor: WaitFor, onIncluded: () => void): Promise<SubmitOutcome> {
@@ -117,6 +135,7 @@ export class Submitter {
       const waiters = this.#waiters.get(tx) ?? new Set<Waiter>();
       waiters.add(waiter);
       this.#waiters.set(tx, waiters);
+      if (waitFor === 'duty') this.#duties.add(tx);
       this.#count += 1;
     });
   }
@@ -124,7 +143,7 @@ export class Submitter {
   #notify(tx: Hash, outcome: SubmitOutcome, final: boolean): void {
     for (const waiter of this.#waiters.get(tx) ?? []) {
       waiter.onIncluded();
-      if (final || waiter.waitFor === 'inclusion') this.#settle(tx, waiter, outcome);
+      if (final || waiter.waitFor === 'inclusion' || waiter.waitFor === 'duty') this.#settle(tx, waiter, outcome);
     }
   }
 
@@ -132,7 +151,10 @@ export class Submitter {
     clearTimeout(waiter.timer);
     const waiters = this.#waiters.get(tx);
     if (!waiters?.delete(waiter)) return;
-    if (waiters.size === 0) this.#waiters.delete(tx);
+    if (waiters.size === 0) {
+      this.#waiters.delete(tx);
+      this.#duties.delete(tx);
+    }
     this.#count -= 1;
     waiter.resolve(outcome);
   }

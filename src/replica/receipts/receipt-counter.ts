@@ -1,4 +1,5 @@
 import { isQuorum } from '../../math/quorum.ts';
+import { whoCounts } from '../../modules/receipts/epoch.ts';
 import type { ExecutedBlock } from '../../ports/application.ts';
 import type { VerifyEd25519 } from '../../ports/crypto.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
@@ -44,7 +45,8 @@ export class ReceiptCounter {
     const present = app.epoch();
     const wanted = txs.filter((tx) => submitter.awaitsReceipts(tx));
     // Receipts count only in the epoch of this node's own state, with the validators of that epoch. Otherwise a block decides.
-    if (wanted.length === 0 || present?.from !== epoch || !present.validators.includes(from)) return true;
+    if (wanted.length === 0 || present?.from !== epoch) return true;
+    if (!whoCounts(present, app.validators()).members.includes(from)) return true;
     const key = app.receiptKey(from);
     const isSigned = from === self || (key !== undefined && verify(key, receiptBytes(chain, epoch, txs), signature));
     // A checkpoint key can be replaced within an epoch, so an honest peer may have signed with the last or the next one.
@@ -53,6 +55,7 @@ export class ReceiptCounter {
       const known = this.#counts.get(tx);
       const by = known?.epoch === epoch ? known.by : new Set<ValidatorId>();
       this.#counts.set(tx, { epoch, by: by.add(from) });
+      // A whole quorum must have stored the change, also after a replica has left.
       if (!isQuorum(by.size, present.validators.length)) continue;
       this.#counts.delete(tx);
       this.#allowed.add(tx);

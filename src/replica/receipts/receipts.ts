@@ -1,12 +1,13 @@
 import { ByteReader, ByteWriter } from '../../codec/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { faultyMax, isQuorum } from '../../math/quorum.ts';
+import { faultyMax } from '../../math/quorum.ts';
 import type { Application, ExecutedBlock } from '../../ports/application.ts';
 import type { Signer, VerifyEd25519 } from '../../ports/crypto.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import type { PeerNetwork } from '../../ports/network.ts';
 import type { Hash, PublicKeyHex, ValidatorId } from '../../types/brand.ts';
-import type { EpochPayload } from '../../modules/receipts/types.ts';
+import { whoCounts } from '../../modules/receipts/epoch.ts';
+import type { Epoch, EpochPayload } from '../../modules/receipts/types.ts';
 import type { Mempool } from '../pool/mempool.ts';
 import type { Submitter } from '../pool/submitter.ts';
 import type { TransactionGossip } from '../pool/transaction-gossip.ts';
@@ -107,9 +108,8 @@ export class Receipts {
 
   /** Whether this node is a validator of the epoch, and has forgotten its receipts. */
   get hasForgotten(): boolean {
-    const { app, self } = this.#deps;
-    const epoch = app.epoch();
-    return epoch !== null && epoch.validators.includes(self) && !this.#canVouchFor(epoch.from);
+    const epoch = this.#deps.app.epoch();
+    return epoch !== null && this.#countsIn(epoch) && !this.#canVouchFor(epoch.from);
   }
 
   /** A transaction came into the mempool. */
@@ -167,7 +167,7 @@ export class Receipts {
     const epoch = app.epoch();
     this.#whileBusy(async () => {
       await completeness.isParticipating(epoch?.from ?? -1);
-      if (epoch === null || !epoch.validators.includes(self)) return;
+      if (epoch === null || !this.#countsIn(epoch)) return;
       const { from } = epoch;
       if (!this.#canVouchFor(from)) {
         if (epoch.closing === null && this.#deps.now() > this.#renewedMs + renewAgainMs) {
@@ -219,9 +219,9 @@ export class Receipts {
       for (const check of [...this.#waiters]) check();
     };
     void ask();
-    await this.#until(isSettled, limitMs);
+    const wasSettled = await this.#until(isSettled, limitMs);
     call.isOver = true;
-    return isSettled();
+    return wasSettled || isSettled();
   }
 
   /** One new question at a time. Those who call meanwhile share the next one, which begins after their call. */
@@ -237,17 +237,26 @@ export class Receipts {
     const epoch = app.epoch();
     if (epoch === null) return () => true;
     /** By height, so that a false one delays nobody longer than no answer. */
-    const settled: number[] = [];
-    const answers = epoch.validators.map(async (id) => {
+    const heights = new Map<ValidatorId, number>();
+    const answers = whoCounts(epoch, app.validators()).members.map(async (id) => {
       const answer = await (id === self ? this.serve() : network.request(id, 'settled', new Uint8Array(), answerMaxMs));
-      settled.push(new ByteReader(answer).u64());
+      heights.set(id, new ByteReader(answer).u64());
       for (const check of [...this.#waiters]) check();
     });
     for (const answer of answers) answer.catch(() => undefined);
-    const here = (): number => settled.filter((height) => height <= app.info().height).length;
-    const isAnswered = (): boolean => isQuorum(here(), epoch.validators.length);
-    await this.#until(isAnswered, settleMs);
+    // A replica may leave, or the epoch may end, before the answers come. The changes of an epoch that has ended are all in the log.
+    const isAnswered = (): boolean => {
+      const { members, needed } = whoCounts(app.epoch() ?? epoch, app.validators());
+      return members.filter((id) => (heights.get(id) ?? Infinity) <= app.info().height).length >= needed;
+    };
+    // A new epoch may have validators that were not asked.
+    await this.#until(() => isAnswered() || app.epoch()?.from !== epoch.from, settleMs);
     return isAnswered;
+  }
+
+  #countsIn(epoch: Epoch): boolean {
+    const { app, self } = this.#deps;
+    return whoCounts(epoch, app.validators()).members.includes(self);
   }
 
   /**

@@ -61,7 +61,9 @@ export class OwnTransactions {
     try {
       // The duties of a node do not ask for the version of the rules, so what these cannot read yet is held back here.
       checkRules(app.info().appVersion, payload);
-      outcome = await submitter.submit(this.sign(payload), nowMs + waitMs, 'inclusion');
+      // The check accepts a tick only at the height that it names, but a later block may still need it.
+      const waitFor = content.kind === 'tick' ? 'inclusion' : 'duty';
+      outcome = await submitter.submit(this.sign(payload), nowMs + waitMs, waitFor);
     } catch (error) {
       if (!isChainError(error, 'NODE_NOT_READY') && !isChainError(error, 'LEDGER_RULES')) throw error;
       outcome = { kind: 'rejected', code: error.code, message: error.message };

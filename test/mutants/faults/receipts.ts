@@ -8,8 +8,8 @@ export const receiptFaults: readonly Fault[] = [
   {
     fault: 'An epoch ends without a quorum.',
     file: 'src/modules/receipts/epoch.ts',
-    find: 'isQuorum(closed.length, validators.length)',
-    replace: 'isQuorum(closed.length + 1, validators.length)',
+    find: 'reports >= needed',
+    replace: 'reports + 1 >= needed',
     test: epoch,
   },
   {
@@ -57,8 +57,8 @@ export const receiptFaults: readonly Fault[] = [
   {
     fault: 'Receipts of an earlier epoch count.',
     file: 'src/replica/receipts/receipt-counter.ts',
-    find: 'present?.from !== epoch || ',
-    replace: 'present === null || ',
+    find: 'present?.from !== epoch',
+    replace: 'present === null',
     test: receipts,
   },
   {

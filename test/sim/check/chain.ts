@@ -72,6 +72,11 @@ export class ChainCheck {
     return this.#heightOfTx.get(tx);
   }
 
+  /** The changes that hooks have allowed by receipts until now. */
+  get allowedSoFar(): readonly string[] {
+    return this.#allowed.map(({ tx }) => tx);
+  }
+
   get acknowledgements(): number {
     return this.#acknowledged.length;
   }

@@ -29,6 +29,7 @@ export const faultKinds: readonly string[] = [
   ...Object.keys(kinds),
   'crash-at-effect',
   'set-change',
+  'volume-lost',
   'directed',
   'busy',
 ];

@@ -3,10 +3,12 @@ import { replicaCount } from '../../../src/governance/replicas.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
 import type { LedgerReader } from '../../../src/ports/ledger-reader.ts';
 import { fenceKey, unboundedFence, walCreatedKey } from '../../../src/replica/signing/signing-fence.ts';
+import { BarrierCheck } from '../check/barrier.ts';
 import { Folder } from '../disk/platter.ts';
 import type { SimNode } from '../world/node.ts';
 import type { Prng } from '../world/prng.ts';
 import type { World } from '../world/world.ts';
+import { faultKinds } from './faults.ts';
 
 const LOOK_MS = 150;
 /** A client that does not see its proposal or ballot on the chain sends it again after this time. */
@@ -34,7 +36,7 @@ export class Scaling {
     const plans = world.seats === 4 ? [[4], [4, 1], [4, 1], [4, 1, 4]] : [[7], [4, 7], [7, 4], [7, 1]];
     this.#plan = [...prng.pick(plans)];
     this.shrinks = this.#plan.some((count, i) => count < (this.#plan[i - 1] ?? 0));
-    this.#losesVolume = prng.chance(0.7);
+    this.#losesVolume = prng.chance(0.7) && world.allows('volume-lost');
   }
 
   /** What is not complete; null if all is. */
@@ -47,6 +49,13 @@ export class Scaling {
 
   begin(): void {
     this.#world.timeline.after(this.#prng.between(300, 1_500), () => this.#look());
+    new BarrierCheck(this.#world, this.#prng.fork()).begin();
+  }
+
+  /** Whether nothing excuses a refusal or a timeout of this replica: the run has no faults, and it has not left. */
+  mustServe(node: SimNode): boolean {
+    const hasLeft = node.validator >= this.#wanted && !this.#world.isMember(node);
+    return !hasLeft && !faultKinds.some((kind) => this.#world.allows(kind));
   }
 
   get #ledger(): LedgerReader {

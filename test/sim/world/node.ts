@@ -461,10 +461,14 @@ export class SimNode implements Endpoint {
   }
 
   /** Submits a transaction of the node itself. */
-  #publish({ app, submitter }: ConsensusHost, content: object): Promise<unknown> {
+  async #publish({ app, submitter }: ConsensusHost, content: object): Promise<void> {
     const nowMs = this.nowMs();
     const notAfterMs = Math.max(nowMs, app.info().timeMs) + ownTxLifeMs;
-    return submitter.submit(this.sign({ notAfterMs, ...content }), nowMs + ownTxWaitMs, 'inclusion');
+    await submitter.submit(this.sign({ notAfterMs, ...content }), nowMs + ownTxWaitMs, 'duty');
+    if (this.nowMs() >= nowMs + ownTxWaitMs && this.#world.scaling?.mustServe(this) === true)
+      this.#world.checker.fail(
+        `planned: node ${this.validator} waits in vain for ${JSON.stringify(content).slice(0, 60)}`,
+      );
   }
 
   #hostWorld(life: NodeLife): HostWorld {

@@ -197,21 +197,25 @@ describe('the mempool', () => {
   });
 
   it('removes transactions that expired long ago', () => {
-    const pool = new Mempool();
+    const dropped: Hash[] = [];
+    const pool = new Mempool(undefined, (hash) => dropped.push(hash));
     const old = put(pool, 'a', 'normal', 10, 100);
     // A block may still record that it has expired.
     put(pool, 'a', 'normal', 10, 700);
     put(pool, 'a');
-    expect(pool.expire(1_000, 500).map(({ hash }) => hash)).toEqual([old]);
+    pool.expire(1_000, 500);
+    expect(dropped).toEqual([old]);
     expect(pool.size).toBe(2);
   });
 
   it('removes the reports about an epoch that has ended, and nothing else', () => {
-    const pool = new Mempool();
+    const dropped: Hash[] = [];
+    const pool = new Mempool(undefined, (hash) => dropped.push(hash));
     const said = { ok: true, org: 'a', user: '', lane: 'reserved', bytes: 1, notAfterMs: 9_000, pair: null } as const;
     for (const epoch of [3, 7]) pool.add({ ...said, hash: `about ${epoch}` as Hash, epoch }, new Uint8Array(1));
     put(pool, 'a', 'reserved');
-    expect(pool.expireEpochsBefore(7).map(({ hash }) => hash)).toEqual(['about 3']);
+    pool.expireEpochsBefore(7);
+    expect(dropped).toEqual(['about 3']);
     expect(pool.size).toBe(2);
   });
 
@@ -254,7 +258,8 @@ describe('the mempool', () => {
     const pinned = [1, 2, 3, 4].map(() => put(pool, 'a', 'normal', 10, 1_000));
     for (const hash of pinned) pool.pin(hash);
     expect([pool.neededInMs, pool.isPinned(pinned[0]!)]).toEqual([500, true]);
-    expect(pool.expire(100_000, 0)).toEqual([]);
+    pool.expire(100_000, 0);
+    expect(pool.size).toBe(4);
     // Somebody waits after all.
     pool.expedite();
     expect(pool.neededInMs).toBe(0);

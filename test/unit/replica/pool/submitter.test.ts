@@ -62,6 +62,20 @@ describe('the submitter of a transaction learns', () => {
     });
   });
 
+  it.each(['inclusion', 'duty', 'decision', 'receipts'] as const)(
+    'at once that the node has dropped it, even while it was submitted, if it waits for %s',
+    async (waitFor) => {
+      const s: Submitter = submitter(() => {
+        s.dropped(hash);
+        return ok;
+      });
+      const outcome = s.submit(bytes, Date.now() + 60_000, waitFor);
+      await Promise.resolve();
+      expect([s.waiting, s.duties.size]).toEqual([0, 0]);
+      expect(await outcome).toEqual({ kind: 'unknown', tx: hash });
+    },
+  );
+
   it('that the outcome is unknown when the node stops', async () => {
     const s = submitter(() => ok);
     const outcome = s.submit(bytes, Date.now() + 60_000, 'inclusion');

@@ -368,7 +368,13 @@ describe('P2: a validator', () => {
     const terms = { epoch: 3, node: 'beta', hook: 'a', hooks: 1, pair: 'pair', height: 6, untilHeight: 1_006 };
     const receipts = new Receipts({
       self: 'alpha' as ValidatorId,
-      app: { epoch: () => epoch, info: () => ({ height }), checkTx, receiptable: () => terms },
+      app: {
+        epoch: () => epoch,
+        validators: () => ORGS.map(validatorOf),
+        info: () => ({ height }),
+        checkTx,
+        receiptable: () => terms,
+      },
       mempool,
       network: {
         request: async (id: string) => {
@@ -412,7 +418,13 @@ describe('P2: a validator', () => {
       chain: hashOf('chain'),
       self: 'alpha',
       signer: () => ({ sign }),
-      app: { epoch: () => epoch, info: () => ({ height: 5 }), receiptable: () => terms, receiptKey: () => 'key' },
+      app: {
+        epoch: () => epoch,
+        validators: () => ORGS.map(validatorOf),
+        info: () => ({ height: 5 }),
+        receiptable: () => terms,
+        receiptKey: () => 'key',
+      },
       mempool,
       network: { send: (to: string) => done.push(`sent to ${to}`), broadcast: () => undefined },
       submitter: { awaitsReceipts: () => node === 'alpha' && done.length === 0, receipted: () => done.push('allowed') },

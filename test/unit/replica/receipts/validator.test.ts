@@ -49,6 +49,9 @@ interface Start {
 async function started({ epoch, uncommitted = [], isParticipating = true, isListLost = false, refusal }: Start = {}) {
   const state = {
     epoch: { from: 3, validators: VALIDATORS, closing: null, closed: [], waiting: [], ...epoch } as Epoch,
+    set: ORGS.map(validatorOf),
+    /** Peers that say that their receipts are committed. The others are silent. */
+    answering: [] as readonly string[],
     height: 5,
     nowMs: 0,
     terms: { epoch: 3, node: 'beta', hook: 'a', hooks: 1, pair: 'pair', height: 5, untilHeight: 1_005 },
@@ -85,13 +88,18 @@ async function started({ epoch, uncommitted = [], isParticipating = true, isList
     app: {
       epoch: () => state.epoch,
       info: () => ({ height: state.height }),
-      validators: () => ORGS.map(validatorOf),
+      validators: () => state.set,
       receiptKey: (id: string) => validatorOf(id).voteKey,
       checkTx: (tx: Uint8Array) => (refusal === undefined ? checkTx(tx) : { ok: false, code: refusal }),
       receiptable: () => state.terms,
     },
     mempool,
-    network: { send: () => undefined, broadcast: () => undefined },
+    network: {
+      send: () => undefined,
+      broadcast: () => undefined,
+      request: (id: string) =>
+        new Promise((resolve) => state.answering.includes(id) && resolve(new ByteWriter().u64(5).finish())),
+    },
     gossip: { pushSoon: () => undefined },
     submitter: {
       awaitsReceipts: (tx: Hash) => state.isAwaited && !seen.receipted.has(tx),
@@ -226,6 +234,52 @@ describe('P2 a validator', () => {
   test('without uncommitted receipts answers without asking for a block', async () => {
     const { receipts, seen } = await started();
     expect([await receipts.serve(), seen.blockRequests]).toEqual([new ByteWriter().u64(5).finish(), 0]);
+  });
+});
+
+describe('P8 a node knows that every allowed change is in the log', () => {
+  /** Far less than one question lasts. */
+  const SOON_MS = 200;
+  const without = (count: number): Partial<Epoch> => ({
+    ...CLOSING,
+    validators: VALIDATORS.slice(0, count),
+    closed: VALIDATORS.slice(count - 1, count),
+  });
+
+  test.each([
+    [2, [], true],
+    [3, ['beta'], true],
+    [3, [], false],
+    [4, ['beta'], true],
+    [4, ['delta'], false],
+  ])('after one of %i replicas has left, if %j answer: %s', async (count, answering, isKnown) => {
+    const { receipts, state } = await started({ epoch: without(count) });
+    Object.assign(state, { answering, set: state.set.slice(0, count - 1) });
+    expect(await receipts.settled(SOON_MS)).toBe(isKnown);
+  });
+
+  test('not from the report of a validator that stays, which may have given receipts in a later epoch', async () => {
+    const { receipts } = await started({ epoch: without(2) });
+    expect(await receipts.settled(SOON_MS)).toBe(false);
+  });
+
+  test('as soon as the replica that it waits for has left', async () => {
+    const { receipts, state, commit } = await started({ epoch: { validators: VALIDATORS.slice(0, 2) } });
+    const isKnown = receipts.settled(SOON_MS);
+    await turn();
+    Object.assign(state, { epoch: { ...state.epoch, ...without(2) }, set: state.set.slice(0, 1) });
+    commit();
+    expect(await isKnown).toBe(true);
+  });
+
+  test('from the validators of the next epoch, if that begins while it asks', async () => {
+    const { receipts, state, commit } = await started({ epoch: { validators: VALIDATORS.slice(0, 2) } });
+    state.answering = ['gamma', 'delta'];
+    const isKnown = receipts.settled(SOON_MS);
+    await turn();
+    state.epoch = { ...state.epoch, from: 6, validators: VALIDATORS };
+    commit();
+    expect(await isKnown).toBe(true);
   });
 });
 
