@@ -96,8 +96,6 @@ export function offChainParts({ config, self, host, own, duty, log, info, warn, 
     publish: async (proposal, details) => {
       void commandLines.hold(details).catch((error: Error) => warn('no command line', { reason: error.message }));
       const gathered = app.gatheredDetails(proposal) === undefined ? {} : { gathered: true as const };
-      // The report counts for the company, and ends the fetching on its other replicas.
-      await copies.share();
       await own.submit({ kind: 'body-held', proposal, details, ...gathered });
     },
     warn,

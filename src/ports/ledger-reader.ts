@@ -58,6 +58,8 @@ export interface Predictions {
   refusedOpenProposal(
     change: AttestedChange,
   ): { readonly code: ErrorCode; readonly proposal: Proposal; readonly binding: BindingMode } | null;
+  /** Whether people have done their part for this change, and it lacks only a report that nodes send by themselves. */
+  awaitsReport(change: AttestedChange): boolean;
   /** The brake that stops this change, which votes would admit; null if none does. */
   brakeOn(change: AttestedChange): Brake | PlannedStop | null;
   /** The planned brake that would stop this change if a proposal with these terms were approved now. */

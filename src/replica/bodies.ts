@@ -1,5 +1,6 @@
 import { fromHex, toHex } from '../codec/index.ts';
 import { verifyBody } from '../change/index.ts';
+import type { BodyInfo, NodeDatabase } from '../db/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import {
   reviewedRequests,
@@ -29,20 +30,7 @@ export const ANYBODY = '*';
 /** Used beside the organisations: a node that serves this cluster later may fetch the body too. */
 export const nodesOfCluster = (cluster: string): string => `cluster/${cluster}`;
 
-interface BodyInfo {
-  readonly orgs: readonly string[];
-  /** Epoch milliseconds; null: never expires. */
-  readonly expiresMs: number | null;
-  readonly sealed?: string;
-}
-
-interface BodyStore {
-  bodyInfo(hash: Hash): BodyInfo | undefined;
-  getBody(hash: Hash): Uint8Array | undefined;
-  putBody(hash: Hash, bytes: Uint8Array, info: BodyInfo): Promise<void>;
-  deleteBody(hash: Hash): Promise<boolean>;
-  expiredBodies(nowMs: number, limit: number): readonly Hash[];
-}
+const reportOf = ({ id, details }: Proposal): string => `${id}/${details}`;
 
 /** A body that a proposal names, with the organisations and people who may read it because of that. */
 export interface ProposedBody {
@@ -51,7 +39,7 @@ export interface ProposedBody {
 }
 
 interface Deps {
-  readonly store: BodyStore;
+  readonly store: Pick<NodeDatabase, 'bodyInfo' | 'getBody' | 'putBody' | 'deleteBody' | 'expiredBodies'>;
   readonly network: PeerNetwork;
   readonly sha256: Sha256;
   readonly org: OrgId;
@@ -102,6 +90,8 @@ export class Bodies {
   readonly #checked = new Map<number, Set<Hash>>();
   /** In this round, and not changed since. */
   readonly #tried = new Set<number>();
+  /** The reports of this node that are on their way to the log, by proposal and its body. */
+  readonly #reporting = new Set<string>();
   readonly #passing = new PassingBodies();
   #working = false;
   #timer: NodeJS.Timeout | undefined;
@@ -302,7 +292,7 @@ export class Bodies {
         this.#wanted.set(id, (this.#wanted.get(id) ?? 0) + 1);
         const proposal = this.#deps.proposal(id);
         if (!this.#isWanted(proposal)) this.#wanted.delete(id);
-        else if (await this.#hold(proposal)) await this.#deps.publish(id, proposal.details as Hash);
+        else if (!this.#reporting.has(reportOf(proposal)) && (await this.#hold(proposal))) await this.#report(proposal);
       }
     } catch (error) {
       this.#deps.warn('could not fetch all the content of a proposal', { reason: (error as Error).message });
@@ -311,6 +301,20 @@ export class Bodies {
     }
     clearTimeout(this.#timer);
     if (this.#wanted.size > 0 && !this.#stopped) this.#timer = setTimeout(() => void this.#work(), retryMs);
+  }
+
+  /**
+   * Does not wait for the log. The chain drops a report if another replica was quicker, or if the proposal has grown or ended, and that must not
+   * hold up the next proposal.
+   */
+  async #report(proposal: Proposal): Promise<void> {
+    const { copies, publish, warn } = this.#deps;
+    // The report counts for the company, and ends the fetching on its other replicas.
+    await copies?.share();
+    this.#reporting.add(reportOf(proposal));
+    void publish(proposal.id, proposal.details as Hash)
+      .catch((error: Error) => warn('could not report the content of a proposal', { reason: error.message }))
+      .finally(() => this.#reporting.delete(reportOf(proposal)));
   }
 
   /**

@@ -1,5 +1,5 @@
 import { changeTitle } from '../codec/change-title.ts';
-import { organisations, readPolicies } from '../execution/active-config.ts';
+import { organisation, organisations, readPolicies } from '../execution/active-config.ts';
 import type { ReadDocuments } from '../execution/documents.ts';
 import { approversText, fewestApprovals } from '../governance/approvers.ts';
 import { approverExclusionOf } from '../governance/author.ts';
@@ -7,6 +7,7 @@ import { committeeOf, voters } from '../governance/electors.ts';
 import { policiesFor, type Ruled } from '../execution/users.ts';
 import { warningPolicies } from '../governance/match.ts';
 import type { PolicySpec } from '../governance/policy.ts';
+import { tally } from '../governance/tally.ts';
 import { permissionOf, type Permission } from '../modules/admission/permission.ts';
 import { brakesOf } from '../modules/emergency/brake.ts';
 import { readProposal } from '../modules/proposals/proposals.ts';
@@ -79,6 +80,13 @@ export function createPredictions(sha256: Sha256, upcoming: () => Upcoming): Pre
       // An approval that is in use may become free before the request has its block. Its terms do not change.
       const isKnown = found.kind === 'pending' && (found.proposal.state === 'OPEN' || KNOWN.includes(found.code));
       return isKnown ? { code: found.code, proposal: found.proposal, binding: found.binding } : null;
+    },
+    awaitsReport: (change) => {
+      const now = upcoming();
+      const found = permission(change, now);
+      if (found.kind !== 'pending') return false;
+      if (found.code !== 'GOVERNANCE_BODIES_MISSING') return found.code === 'GOVERNANCE_POD_NOT_SEEN';
+      return tally(found.proposal, (org) => organisation(now.docs, org)?.votesRequired ?? 1).kind === 'approved';
     },
     brakeOn: (change) => {
       const now = upcoming();

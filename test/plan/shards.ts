@@ -4,7 +4,7 @@ import { batchesOf, type Environment, type Job, type Soak } from './jobs.ts';
 
 const FILE_SHARDS = {
   consensus: testFiles(
-    'sim/{large,recovered,replicas,starved}.slow',
+    'sim/{large,planned/planned,recovered,replicas,starved}.slow',
     'unit/replica/pool/fair-blocks.slow',
     'fault/{bad-start,lying-node,notify,receivers,recovery,set-change,snapshot}',
     'cluster/replicas/{backups,notifications,scaling}',

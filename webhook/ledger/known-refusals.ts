@@ -16,6 +16,7 @@ interface Deps {
     LedgerReader,
     | 'evaluate'
     | 'refusedOpenProposal'
+    | 'awaitsReport'
     | 'brakeOn'
     | 'plannedStop'
     | 'countsOf'
@@ -54,10 +55,9 @@ export class KnownRefusals {
     // node would wait for theirs in vain.
     if (!(await readBarrier(timeLeftMs(change, now()) * WAIT_SHARE))) return undefined;
     // The record of an earlier write may turn the request into a repair of drift, or show that another Pod has the name to which somebody attaches.
-    const attaches = isAttach(attestation.attributes);
-    if (attaches || reader.evaluate(attestation).kind === 'needs-votes')
+    if (isAttach(attestation.attributes) || reader.evaluate(attestation).kind === 'needs-votes')
       await awaitEarlierWrites(attestation.attributes, timeLeftMs(change, now()) * WAIT_SHARE);
-    if (attaches) await this.#untilPodIsSeen(change);
+    await this.#untilReported(change);
     const brake = reader.brakeOn(attestation);
     if (brake !== null) return brakedOutcome(brake, null, null);
     const open = reader.refusedOpenProposal(attestation);
@@ -91,11 +91,13 @@ export class KnownRefusals {
     };
   }
 
-  /** `kubectl run -it` may attach before observers have reported its Pod, and it does not try again. */
-  async #untilPodIsSeen(change: RequestedChange): Promise<void> {
+  /**
+   * A client can be quicker than the nodes, and does not try again. The last ballot may precede the report that a node has the bodies, and
+   * `kubectl run -it` may attach before observers have reported its Pod.
+   */
+  async #untilReported(change: RequestedChange): Promise<void> {
     const { reader, now } = this.#deps;
     const endMs = performance.now() + timeLeftMs(change, now()) * WAIT_SHARE;
-    const isUnseen = (): boolean => reader.refusedOpenProposal(change.attestation)?.code === 'GOVERNANCE_POD_NOT_SEEN';
-    while (isUnseen() && performance.now() < endMs) await sleep(POLL_MS);
+    while (reader.awaitsReport(change.attestation) && performance.now() < endMs) await sleep(POLL_MS);
   }
 }

@@ -5,6 +5,7 @@ import { faultyMax, quorumOf } from '../../../src/math/quorum.ts';
 import type { SignedTriple, WalReplay } from '../../../src/ports/log-file.ts';
 import type { Certificate } from '../../../src/types/chain.ts';
 import type { PolkaCertificate, Proposal, Vote, WalRecord } from '../../../src/types/consensus.ts';
+import { isOpenBlockRecord } from '../../../src/replica/tendermint/open-block-record.ts';
 import type { SimNode } from '../world/node.ts';
 import type { CheckContext } from './context.ts';
 
@@ -46,7 +47,7 @@ export class SigningCheck {
   /** Records are handed to the log as one write. Returns their content. */
   appended(node: SimNode, batch: readonly Uint8Array[], position: SignedTriple): readonly WalRecord[] {
     const records: WalRecord[] = [];
-    for (const bytes of batch) {
+    for (const bytes of batch.filter(isOfCore)) {
       const { record, body } = decodeWalRecord(bytes, BLOCK_BYTES_CAP);
       records.push(record);
       if (
@@ -84,7 +85,7 @@ export class SigningCheck {
       return this.#c.fail(`log: node ${node.validator} finds its sound log ${replay.condition}: ${replay.detail}`);
     const known = this.#of(node);
     const found = new Set<string>();
-    for (const bytes of replay.records) {
+    for (const bytes of replay.records.filter(isOfCore)) {
       const { record } = decodeWalRecord(bytes, BLOCK_BYTES_CAP);
       found.add(keyOf(record));
       this.#durable(node, known, record);
@@ -341,3 +342,6 @@ function isPrecommitOf(record: WalRecord, lock: Extract<WalRecord, { kind: 'lock
 function isSignature(key: string): boolean {
   return /^(proposal|prevote|precommit)\//.test(key);
 }
+
+/** A sole validator also logs the transactions of its open block, and these sign nothing. */
+const isOfCore = (record: Uint8Array): boolean => !isOpenBlockRecord(record);

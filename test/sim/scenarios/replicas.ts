@@ -30,11 +30,12 @@ export class Scaling {
   /** Whether a replica may have left, so that what it accepted need not reach the log. */
   readonly shrinks: boolean;
 
-  constructor(world: World, prng: Prng) {
+  /** Without a `plan`, it draws one. */
+  constructor(world: World, prng: Prng, plan?: readonly number[]) {
     this.#world = world;
     this.#prng = prng;
     const plans = world.seats === 4 ? [[4], [4, 1], [4, 1], [4, 1, 4]] : [[7], [4, 7], [7, 4], [7, 1]];
-    this.#plan = [...prng.pick(plans)];
+    this.#plan = [...(plan ?? prng.pick(plans))];
     this.shrinks = this.#plan.some((count, i) => count < (this.#plan[i - 1] ?? 0));
     this.#losesVolume = prng.chance(0.7) && world.allows('volume-lost');
   }

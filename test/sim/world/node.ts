@@ -24,6 +24,7 @@ import { DatabaseFile, ModelDatabase } from '../disk/model-database.ts';
 import { Folder } from '../disk/platter.ts';
 import type { Endpoint, Frame, Topic } from '../net/network.ts';
 import { SimMesh } from '../net/sim-mesh.ts';
+import type { SimWebhook } from '../planned/webhook.ts';
 import { quietLogger, quietMetrics } from './quiet.ts';
 import type { Prng } from './prng.ts';
 import { SetDuties } from './set-duties.ts';
@@ -181,6 +182,9 @@ export class SimNode implements Endpoint {
   lie: ((method: string, request: Uint8Array, answer: Uint8Array) => Uint8Array) | null = null;
   /** Receives every incoming frame; for a faulty node. */
   onFrame: ((from: number, frame: Frame) => void) | null = null;
+  /** Only in runs whose nodes answer a webhook. */
+  createWebhook: ((host: ConsensusHost) => SimWebhook) | null = null;
+  webhook: SimWebhook | null = null;
   /** Never starts again. */
   isRetired = false;
   /** The process drains, and takes part no more. */
@@ -273,6 +277,7 @@ export class SimNode implements Endpoint {
     this.#held = null;
     this.#mesh = null;
     this.#duties = null;
+    this.webhook = null;
     this.#world.network.refresh(this.endpoint);
     this.database.crash(this.#world.prng);
     const { prng } = this.#world;
@@ -385,11 +390,14 @@ export class SimNode implements Endpoint {
       life.isOver ? undefined : this.#publish(host, content);
     const isRead = (): boolean => this.#world.isHurried && this.validator > 0;
     const replica = this.#world.scaling === null ? 0 : this.validator;
-    this.#duties = new SetDuties({ id: this.id, replica, keys, genesis, host, nowMs, isRead, publish });
+    this.webhook = this.createWebhook?.(host) ?? null;
+    const holdsRecords = (): boolean => this.webhook?.holdsRecords === true;
+    this.#duties = new SetDuties({ id: this.id, replica, keys, genesis, host, nowMs, isRead, holdsRecords, publish });
     await host.start();
     if (life.isOver) return;
     this.#world.checker.resumed(this);
     this.#duties.start();
+    this.webhook?.start();
   }
 
   #options(life: NodeLife): HostOptions {
@@ -417,7 +425,9 @@ export class SimNode implements Endpoint {
         this.#duties?.onApplied();
       },
       onCommitted: (executed) => {
-        if (!life.isOver) checker.committed(this, executed);
+        if (life.isOver) return;
+        checker.committed(this, executed);
+        this.webhook?.onCommitted(executed);
       },
       onDuplicateSigner: (height) => {
         if (!life.isOver && this.correct)
@@ -434,7 +444,8 @@ export class SimNode implements Endpoint {
         void this.#publish(this.host, evidenceOf(genesis.hash, accused, equivocation));
       },
       onEpoch: async (content) => (life.isOver || this.host === null ? undefined : this.#publish(this.host, content)),
-      serve: async (_from, method, request) => this.#duties?.serve(method, request) ?? new Uint8Array(),
+      serve: async (from, method, request) =>
+        this.webhook?.serve(from, method, request) ?? this.#duties?.serve(method, request) ?? new Uint8Array(),
       fatal: (error) => {
         if (!life.isOver) this.#ended(life, error);
       },

@@ -28,6 +28,7 @@ interface Deps {
   readonly nowMs: () => number;
   /** True if clients request a checkpoint of every tree from this node. */
   readonly isRead: () => boolean;
+  readonly holdsRecords: () => boolean;
   /** Signs a transaction of this node and submits it. */
   readonly publish: (content: object) => Promise<unknown>;
 }
@@ -40,7 +41,7 @@ export class SetDuties {
   readonly #isRead: () => boolean;
   readonly #served: Pick<NodeApiBackend, 'handovers'>;
 
-  constructor({ id, replica, keys, genesis, host, nowMs, isRead, publish }: Deps) {
+  constructor({ id, replica, keys, genesis, host, nowMs, isRead, holdsRecords, publish }: Deps) {
     this.#isRead = isRead;
     const { app, mesh, store } = host;
     const { backend } = keys;
@@ -96,7 +97,7 @@ export class SetDuties {
       app,
       connected: () => mesh.connected(),
       isCatchingUp: () => host.catchingUpTo !== null,
-      holdsRecords: () => false,
+      holdsRecords,
       publish,
       now: nowMs,
     });

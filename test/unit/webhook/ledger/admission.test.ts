@@ -31,6 +31,7 @@ function ledger(outcome: SubmitOutcome, more: Partial<Deps> = {}, open: Proposal
   const reader = {
     refusedOpenProposal: () => (open === null ? null : { proposal: open, code: 'GOVERNANCE_VOTES_MISSING' as const }),
     brakeOn: () => null,
+    awaitsReport: () => false,
     info: () => ({ timeMs: 1_000 }),
     proposal: () => undefined,
     countsOf: () => [],
@@ -82,6 +83,7 @@ describe('P8: the answer to a review matches its outcome', () => {
     const reader = {
       refusedOpenProposal: () => null,
       brakeOn: () => null,
+      awaitsReport: () => false,
       epoch: () => null,
       info: () => ({ timeMs: 1_000 }),
       evaluate: () => ({ kind }),
@@ -121,6 +123,7 @@ describe('P8: the answer to a review matches its outcome', () => {
     const state = { voted: false };
     const reader = {
       brakeOn: () => null,
+      awaitsReport: () => false,
       refusedOpenProposal: () =>
         state.voted ? null : { proposal: {} as Proposal, code: 'GOVERNANCE_VOTES_REQUIRED' as const },
       info: () => ({ timeMs: 1_000 }),
@@ -227,6 +230,7 @@ describe('a change that no policy matched on this node', () => {
     const reader = {
       refusedOpenProposal: () => null,
       brakeOn: () => null,
+      awaitsReport: () => false,
       epoch: () => null,
       info: () => ({ timeMs: 1_000 }),
       evaluate: () => ({ kind: node.kind }),
@@ -250,6 +254,7 @@ it.each([
   const reader = {
     refusedOpenProposal: () => null,
     brakeOn: () => null,
+    awaitsReport: () => false,
     epoch: () => ({ from: node.from }),
     info: () => ({ timeMs: 1_000, height: node.from }),
     evaluate: () => ({ kind: 'approved' }),
@@ -313,6 +318,7 @@ it.each([
       reader: {
         refusedOpenProposal: () => null,
         brakeOn: () => null,
+        awaitsReport: () => false,
         epoch: () => ({ from }),
         info: () => ({ timeMs: 1_000, height }),
         evaluate: () => ({ kind: 'unmatched' }),

@@ -35,6 +35,7 @@ function node(more: Partial<Deps> = {}) {
           ? { proposal: { id: 3 } as Proposal, code: 'GOVERNANCE_VOTES_MISSING' as const }
           : null,
       brakeOn: () => null,
+      awaitsReport: () => false,
       info: () => ({ timeMs: 1_000 }),
       proposal: () => undefined,
       countsOf: () => [],
