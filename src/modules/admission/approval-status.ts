@@ -6,10 +6,10 @@
 import type { ChangeUse, Proposal } from '../proposals/types.ts';
 import type { UsedGrant } from '../../types/grant.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
-import type { BindingMode, ChangeAttributes, AttestedChange } from '../../types/change.ts';
+import type { BindingMode, AttestedChange } from '../../types/change.ts';
 import type { ErrorCode } from '../../errors/registry.ts';
 import { boundDigest } from '../../codec/change-digest.ts';
-import { hasRandomSuffix, isObservedOnly } from '../../change/index.ts';
+import { isObservedOnly } from '../../change/index.ts';
 import { awaitsClaim } from '../../governance/author.ts';
 import { bindingOf } from '../../governance/match.ts';
 import type { Policy } from '../../governance/policy.ts';
@@ -31,6 +31,7 @@ import { callerOf, scopedDigest } from '../../codec/caller.ts';
 import { asksSameTeams } from '../../governance/teams/owners.ts';
 import { bindsOwners, standingRejection } from '../proposals/rejections.ts';
 import { heldFor, type HeldDigest } from './held-digest.ts';
+import { servesAgain } from './reservation.ts';
 import { secondStepOf } from './recreation.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { approvalOf } from './grants/holders.ts';
@@ -44,7 +45,7 @@ import { earlierStandingOf, holdsEarlier, mayRestoreEarlier } from './legacy/sta
 import { acceptedState } from './results/accepted-state.ts';
 import { isRescaled } from './results/reviewed-base.ts';
 import { changesOwners, holdsFor, keepsReplicas } from './results/leads-to.ts';
-import { attemptsOf, isTooLate, takesOver } from './takeover.ts';
+import { isTooLate, takesOver } from './takeover.ts';
 import { beforeUnconfirmedUse } from './results/explained.ts';
 import { lacksReason } from '../../governance/reasons/required.ts';
 import { plannedStopOf } from '../emergency/planned-brake.ts';
@@ -357,24 +358,10 @@ function proposalStatus(request: Request, { proposal, index }: HeldDigest): Appr
   // The deadline applies to repeated requests too. Otherwise somebody could keep an approval for ever by repeating a
   // request that never succeeds.
   const isInTime = timeMs <= (proposal.deadlineExecutionMs ?? 0) && proposal.stop === undefined;
-  const isFree = use === undefined || servesAgain(use, attributes, timeMs) || takesOver(request, proposal, index, use);
+  const isFree = use === undefined || servesAgain(use, request) || takesOver(request, proposal, index, use);
   if (isInTime && isFree)
     return { kind: 'usable', binding, proposal, index, reuse: use !== undefined, as: { commitment, digest } };
   return pending('GOVERNANCE_APPROVAL_IN_USE');
-}
-
-/**
- * True if a reserved approval may admit one more AdmissionReview. That is safe only if all the requests that it admits
- * can change just one and the same object.
- */
-function servesAgain(use: ChangeUse, { uid, name, containers }: ChangeAttributes, timeMs: number): boolean {
-  const leaseHolds = use.leaseMs !== null && timeMs < use.leaseMs;
-  // Most evictions carry no uid. If two of them were admitted, they could delete a StatefulSet's Pod and then its
-  // successor, which has the same name.
-  const isSameObject = use.reservedUid === uid && (uid !== '' || hasRandomSuffix(name));
-  // Another run of `kubectl debug` asks for the same change, but would add a second container.
-  if (use.containers?.join() !== containers?.join()) return false;
-  return leaseHolds && isSameObject && use.reusable && attemptsOf(use).every((one) => one.persistedBy.length === 0);
 }
 
 /**

@@ -1,15 +1,16 @@
 import type { LeafIndex, StateKey } from '../../types/brand.ts';
 import type { AttestedChange, ChangeAttributes } from '../../types/change.ts';
 import type { ChangeUse, Proposal } from '../proposals/types.ts';
-import { isEviction } from '../../change/index.ts';
+import { hasRandomSuffix, isEviction, isPod } from '../../change/index.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { addDue, removeDue } from '../../execution/due.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { ruled } from '../../execution/users.ts';
 import { noteStoredHelmRelease } from './grants/helm.ts';
+import type { Request } from './request.ts';
 import { decisionKey, reservationKey, type DecisionDocument, type Held } from './state-keys.ts';
-import { bystanderTrace, isBystander, provesCreation, withMissed } from './takeover.ts';
+import { attemptsOf, bystanderTrace, isBystander, provesCreation, withMissed } from './takeover.ts';
 import { dropUse, leaseId, proposalById, putUse, saveProposal, useOf } from '../proposals/proposals.ts';
 import { noteOutcome } from './grants/rollout.ts';
 
@@ -97,6 +98,24 @@ export function endReservation(
 function saveOutcome(x: Execution, before: Proposal, after: Proposal): Proposal {
   if (x.appVersion >= SINCE_VERSION.rights) noteOutcome(x, after);
   return saveProposal(x, before, after);
+}
+
+/**
+ * True if a reserved approval may admit one more AdmissionReview. That is safe only if all the requests that it admits
+ * can change just one and the same object.
+ */
+export function servesAgain(use: ChangeUse, { change: { attributes }, timeMs, appVersion }: Request): boolean {
+  const { operation, uid, name, containers } = attributes;
+  const leaseHolds = use.leaseMs !== null && timeMs < use.leaseMs;
+  // Most evictions carry no uid. If two of them were admitted, they could delete a StatefulSet's Pod and then its
+  // successor, which has the same name.
+  const isSameObject = use.reservedUid === uid && (uid !== '' || hasRandomSuffix(name));
+  // Another run of `kubectl debug` asks for the same change, but would add a second container.
+  if (use.containers?.join() !== containers?.join()) return false;
+  // No other write can undo a Pod's deletion, so none may stop a forced one between its two admission requests.
+  const isFinal = appVersion >= SINCE_VERSION.gracePeriods && operation === 'DELETE' && isPod(attributes);
+  const isReusable = use.reusable || isFinal;
+  return leaseHolds && isSameObject && isReusable && attemptsOf(use).every((one) => one.persistedBy.length === 0);
 }
 
 /**

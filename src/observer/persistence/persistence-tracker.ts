@@ -4,18 +4,17 @@
 // src/modules/admission/observation.ts executes that report.
 
 import {
-  askedSeconds,
   CustomResource,
   DEFINITIONS,
   hasAllocations,
   isEviction,
+  isPod,
   textAt,
   withDrawnNames,
   type AttestContext,
   hidesPasswords,
   withHiddenPasswords,
 } from '../../change/index.ts';
-import { listAt } from '../../change/json.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { ObservedResult } from '../../modules/admission/types.ts';
@@ -180,9 +179,10 @@ export class PersistenceTracker {
     const next = history.after(uid, resourceVersion);
     if (next.kind === 'unchanged') return this.#neverStored(decision, watch);
     if (operation === 'DELETE') {
-      const current = history.current(uid);
-      const isHalfDone = isBeingForced(decision, current) && !this.#isSettled(decision.decision);
-      return isHalfDone ? null : judgeDelete(uid, next, current);
+      // Without a grace period, the API server marks a Pod, asks the gate again, and then removes the Pod. A report in
+      // between would spend the approval, and the Pod would stay Terminating.
+      const isHalfDone = isPod(attributes) && history.awaitsRemoval(uid) && !this.#isSettled(decision.decision);
+      return isHalfDone ? null : judgeDelete(uid, next, history.current(uid));
     }
     if (isSeen && next.kind === 'version') return { persisted: true, uid, resourceVersion: next.resourceVersion };
     if (body === undefined) return null;
@@ -341,16 +341,6 @@ function removesObject(object: Json): boolean {
     !isHeld(metadata['finalizers']) &&
     !isHeld(spec?.['finalizers'])
   );
-}
-
-/**
- * Without a grace period, the API server marks a Pod, asks the gate again, and then removes the Pod. A report in between
- * would spend the approval, and the Pod would stay Terminating. If a finalizer holds the Pod, the mark is the last step.
- */
-function isBeingForced({ attributes, body }: PendingDecision, current: Seen): boolean {
-  const isMarked = current.kind === 'version' && current.deleting && current.content !== null;
-  if (!isMarked || askedSeconds(attributes) !== 0) return false;
-  return body === undefined || listAt(objectPairOf(body).old, 'metadata', 'finalizers').length === 0;
 }
 
 function judgeDelete(uid: string, next: Seen, current: Seen): Outcome | null {

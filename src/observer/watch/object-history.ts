@@ -4,6 +4,8 @@ interface Version {
   /** Canonical text hash of the normalised, redacted object; null when it was deleted, and empty if it is not known. */
   content: string | null;
   readonly deleting: boolean;
+  /** It is marked as deleted, and neither a grace period nor a finalizer holds it. */
+  readonly awaitsRemoval?: boolean;
 }
 
 interface Entry {
@@ -59,7 +61,7 @@ export class ObjectHistory {
   /** A new list replaces what was known, and the coverage starts again. `nowMs` is when the list was complete. */
   relist(
     resourceVersion: string,
-    objects: readonly { uid: string; resourceVersion: string; content: string; deleting: boolean }[],
+    objects: readonly (Omit<Version, 'resourceVersion'> & { uid: string; resourceVersion: string; content: string })[],
     nowMs: number,
   ): void {
     this.#objects.clear();
@@ -79,9 +81,9 @@ export class ObjectHistory {
     }
   }
 
-  saw(uid: string, resourceVersion: string, content: string | null, deleting: boolean): void {
+  saw(uid: string, resourceVersion: string, content: string | null, deleting: boolean, awaitsRemoval = false): void {
     const entry = this.#objects.get(uid) ?? { versions: [] };
-    entry.versions.push({ resourceVersion: BigInt(resourceVersion), content, deleting });
+    entry.versions.push({ resourceVersion: BigInt(resourceVersion), content, deleting, awaitsRemoval });
     if (entry.versions.length > versionsMax) entry.versions.shift();
     this.#objects.set(uid, entry);
     if (content === null) this.#deleted.add(uid);
@@ -104,6 +106,10 @@ export class ObjectHistory {
   current(uid: string): Seen {
     const version = this.#objects.get(uid)?.versions.at(-1);
     return version === undefined ? { kind: 'unknown' } : show(version);
+  }
+
+  awaitsRemoval(uid: string): boolean {
+    return this.#objects.get(uid)?.versions.at(-1)?.awaitsRemoval === true;
   }
 
   /** What happened to the object after `resourceVersion`. */

@@ -1,4 +1,5 @@
 import { textAt } from '../../change/index.ts';
+import { listAt } from '../../change/json.ts';
 import { pathOf } from '../../codec/object-path.ts';
 import { matchesAnyGlob } from '../../governance/pattern.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
@@ -53,6 +54,7 @@ interface SeenObject {
   readonly resourceVersion: string;
   readonly content: string | null;
   readonly deleting: boolean;
+  readonly awaitsRemoval: boolean;
 }
 
 /** What all watches of a cluster share. */
@@ -236,6 +238,7 @@ export class ResourceWatch {
       seen.resourceVersion,
       isDeleted ? null : (seen.content ?? ''),
       isDeleted || seen.deleting,
+      !isDeleted && seen.awaitsRemoval,
     );
     this.holders?.saw(seen.name, seen.uid, isDeleted || seen.deleting, this.#deps.now());
     if (this.#isCompared(object)) this.#handOver(object, isDeleted, seen.content);
@@ -279,6 +282,7 @@ export class ResourceWatch {
       resourceVersion,
       content: isHashed ? this.#deps.contentOf(this.resource, object) : null,
       deleting: metadata['deletionTimestamp'] !== undefined,
+      awaitsRemoval: metadata['deletionGracePeriodSeconds'] === 0 && listAt(metadata, 'finalizers').length === 0,
     };
   }
 }

@@ -67,14 +67,14 @@ export const approvalFaults: readonly Fault[] = [
   },
   {
     fault: 'An approval serves a second object.',
-    file: 'src/modules/admission/approval-status.ts',
-    find: 'leaseHolds && isSameObject && use.reusable',
-    replace: 'leaseHolds && use.reusable',
+    file: 'src/modules/admission/reservation.ts',
+    find: 'leaseHolds && isSameObject && isReusable',
+    replace: 'leaseHolds && isReusable',
     test: admission,
   },
   {
     fault: 'An approval is used again after its change was reported as stored.',
-    file: 'src/modules/admission/approval-status.ts',
+    file: 'src/modules/admission/reservation.ts',
     find: ' && attemptsOf(use).every((one) => one.persistedBy.length === 0)',
     replace: '',
     test: admission,

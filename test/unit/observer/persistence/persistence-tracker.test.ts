@@ -1,86 +1,12 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { attestRequest, deriveClusterKeys, type AttestContext } from '../../../../src/change/index.ts';
-import type { KubeHttp } from '../../../../src/kube/kube-http.ts';
-import { MemoryBudget } from '../../../../src/observer/watch/memory-budget.ts';
-import { DetectorHealth } from '../../../../src/observer/health.ts';
-import { PersistenceTracker, type PendingDecision } from '../../../../src/observer/persistence/persistence-tracker.ts';
-import { Turns } from '../../../../src/observer/turns.ts';
-import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { APP_VERSION_NEWEST } from '../../../../src/ledger/app-version.ts';
-import type { ClusterId, LeafIndex } from '../../../../src/types/brand.ts';
+import { attestRequest } from '../../../../src/change/index.ts';
+import type { PendingDecision } from '../../../../src/observer/persistence/persistence-tracker.ts';
+import type { LeafIndex } from '../../../../src/types/brand.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
-import type { ObservedResult } from '../../../../src/modules/admission/types.ts';
 import { serviceUpdate } from '../../change/reviews.ts';
+import { context, FakeApi, observe } from './tracker.ts';
 
-const { sha256, hmacSha256 } = nativeBackend;
-const context: AttestContext = {
-  cluster: 'prod' as ClusterId,
-  keys: deriveClusterKeys(new Uint8Array(32).fill(7), sha256, hmacSha256),
-  sha256,
-  hmacSha256,
-  appVersion: APP_VERSION_NEWEST,
-};
 const startMs = 1_800_000_000_000;
-
-/** An API server with one resource; the test controls its lists, objects and events. */
-class FakeApi {
-  items: JsonObject[] = [];
-  revision = '10';
-  announce: (event: Json) => void = () => undefined;
-  end: (error: Error | null) => void = () => undefined;
-  readonly #resource: string;
-  readonly #kind: string;
-
-  constructor(resource: string, kind: string) {
-    this.#resource = resource;
-    this.#kind = kind;
-  }
-
-  async get(path: string): Promise<Json | undefined> {
-    if (path === '/apis') return { groups: [] };
-    if (path === '/api/v1')
-      return {
-        resources: [{ name: this.#resource, kind: this.#kind, namespaced: true, verbs: ['list', 'watch'] }],
-      };
-    if (/[?]limit=|fieldSelector=/.test(path))
-      return { metadata: { resourceVersion: this.revision }, items: this.items };
-    return undefined;
-  }
-
-  watch(_path: string, handlers: { onEvent: (event: Json) => void; onEnd: (error: Error | null) => void }): () => void {
-    this.announce = handlers.onEvent;
-    this.end = handlers.onEnd;
-    return () => undefined;
-  }
-}
-
-function observe(
-  api: FakeApi,
-  pending: () => readonly PendingDecision[],
-  isReplica = false,
-): { said: ObservedResult[]; reports: () => number; stop: () => void; isComplete: () => boolean } {
-  const batches: (readonly ObservedResult[])[] = [];
-  const said: ObservedResult[] = [];
-  const observer = new PersistenceTracker({
-    http: api as unknown as KubeHttp,
-    attestContext: () => context,
-    memory: new MemoryBudget(2 ** 30),
-    governing: () => () => ['*'],
-    pending,
-    turns: new Turns({ isShared: () => isReplica, place: () => 0, now: () => performance.now() }),
-    publish: async (results) => {
-      batches.push(results);
-      said.push(...results);
-    },
-    health: new DetectorHealth(['approvals'], { now: () => performance.now(), warn: () => undefined }),
-    now: () => Date.now(),
-    warn: () => undefined,
-  });
-  const isComplete = (): boolean => observer.watches.coverage.isComplete;
-  expect(isComplete()).toBe(false);
-  observer.start();
-  return { said, reports: () => batches.length, stop: () => observer.stop(), isComplete };
-}
 
 function review(operation: string, resource: string, kind: string, object: JsonObject, old: JsonObject | null): Json {
   return {
@@ -460,40 +386,6 @@ describe('a large release', () => {
     expect(said.map(({ decision, persisted }) => [decision, persisted])).toEqual(admitted.map((_, i) => [i, true]));
     // Twenty at once, and one for each second.
     expect(reports()).toBeLessThanOrEqual(20 + 12);
-    stop();
-  });
-});
-
-describe('an approved forced deletion', () => {
-  beforeEach(() => void vi.useFakeTimers({ now: startMs }));
-  afterEach(() => void vi.useRealTimers());
-
-  const pod = (more: JsonObject): JsonObject => ({ ...configMap(more), kind: 'Pod' });
-  const marks = { deletionTimestamp: '2026-01-01T00:00:00Z', deletionGracePeriodSeconds: 0 };
-
-  it.each([
-    ['is reported only once the Pod is gone, because the API server asks the gate again', [], 0],
-    ['is reported at its mark if a finalizer holds the Pod', ['example.org/hold'], 1],
-  ])('%s', async (_what, finalizers, reportsAtMark) => {
-    const before = pod({ resourceVersion: '9', finalizers });
-    const api = new FakeApi('pods', 'Pod');
-    api.items = [before];
-    const pending: PendingDecision[] = [];
-    const { said, stop } = observe(api, () => pending);
-    await vi.advanceTimersByTimeAsync(5_000);
-    const request = {
-      ...(review('DELETE', 'pods', 'Pod', before, before) as JsonObject),
-      object: null,
-      options: { gracePeriodSeconds: 0 },
-    };
-    pending.push(decided(request, Date.now()));
-    await vi.advanceTimersByTimeAsync(1_000);
-    api.announce({ type: 'MODIFIED', object: pod({ resourceVersion: '12', finalizers, ...marks }) });
-    await vi.advanceTimersByTimeAsync(2_000);
-    expect(said).toHaveLength(reportsAtMark);
-    api.announce({ type: 'DELETED', object: pod({ resourceVersion: '13', ...marks }) });
-    await vi.advanceTimersByTimeAsync(2_000);
-    expect(said).toMatchObject([{ decision: 5, persisted: true, resourceVersion: '12' }]);
     stop();
   });
 });
