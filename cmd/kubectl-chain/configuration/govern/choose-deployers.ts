@@ -23,12 +23,14 @@ interface Plan {
   readonly drafts: readonly NamedSpec[];
   readonly continued?: readonly NamedSpec[];
   readonly orgs: Electorate;
+  /** A team owns one of the drafts. */
+  readonly isOwned: boolean;
 }
 
 const UNKNOWN_USER =
   'warning: cannot determine your Kubernetes user, so you do not become a deployer, and Helm will work only for releases proposed with --helm; to name a deployer, use --deployer USER';
-const NO_DEFAULT =
-  'note: with several companies nobody is a deployer by default: whoever proposes a release (for a chart, with --helm) can roll it back; a GitOps controller needs --deployer, or --applier in each proposal';
+const noDefault = (where: string): string =>
+  `note: ${where} nobody is a deployer by default: whoever proposes a release (for a chart, with --helm) can roll it back; a GitOps controller needs --deployer, or --applier in each proposal`;
 
 const isExactUser = (user: string): boolean =>
   /^[^*\s]([^*]*[^*\s])?$/.test(user) && (!user.startsWith(ACCOUNT_PREFIX) || accountOf(user) !== undefined);
@@ -38,19 +40,18 @@ const waiversOf = (user: string): readonly string[] => [user, shortUser(user)].m
 
 /**
  * Adds those of `--deployer`. Without it, the proposer is the deployer of a new policy only, so a repetition changes nothing. Between
- * companies there is no default: whoever typed the command could undo the releases of the others.
+ * companies and for a team there is no default: whoever typed the command could undo the releases of the others.
  */
 export async function withDeployers(
   terminal: Terminal,
   options: GovernOptions,
-  { drafts, continued = [], orgs }: Plan,
+  { drafts, continued = [], orgs, isOwned }: Plan,
 ): Promise<readonly NamedSpec[]> {
   checkFlags(options);
   const isShared = orgs.length > 1;
   const undecided = drafts.filter(({ name }) => !continued.some((one) => one.name === name));
   const needsDefault = options.deployer === undefined && undecided.length > 0;
-  const proposer = needsDefault && !isShared ? [(await currentUser(terminal, options)) ?? ''].filter(isExactUser) : [];
-  if (needsDefault && proposer.length === 0) tell(terminal, isShared ? NO_DEFAULT : UNKNOWN_USER);
+  const proposer = needsDefault ? await defaultDeployers(terminal, options, isShared, isOwned) : [];
   return drafts.map((draft) => {
     const users = new Set(options.deployer ?? (undecided.includes(draft) ? proposer : []));
     const wanted = [...users].map((user): Deployer => ({
@@ -61,6 +62,22 @@ export async function withDeployers(
     const spec = wanted.reduce((last, one) => withDeployer(draft.name, last, one), draft.spec);
     return { name: draft.name, spec: parsePolicySpec(spec, APP_VERSION_NEWEST) };
   });
+}
+
+async function defaultDeployers(
+  terminal: Terminal,
+  options: GovernOptions,
+  isShared: boolean,
+  isOwned: boolean,
+): Promise<readonly string[]> {
+  if (isShared || isOwned) {
+    tell(terminal, noDefault(isShared ? 'with several companies' : "in a team's namespace"));
+    return [];
+  }
+  const user = (await currentUser(terminal, options)) ?? '';
+  if (isExactUser(user)) return [user];
+  tell(terminal, UNKNOWN_USER);
+  return [];
 }
 
 /** The user keeps what the policy gives it already. */

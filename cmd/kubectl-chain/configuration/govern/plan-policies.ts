@@ -72,7 +72,8 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, g
   const inventories = await inventoriesOf(terminal, kube, namespaces, forControllers(options));
   // A policy gets its owner back at the end, when its entries for other places move out of it.
   const unowned = plan.drafts.map(({ name, spec: { owner: _owner, ...spec } }) => ({ name, spec }));
-  const drafts = await withDeployers(terminal, options, { ...plan, drafts: unowned });
+  const isOwned = plan.drafts.some(({ spec }) => spec.owner !== undefined);
+  const drafts = await withDeployers(terminal, options, { ...plan, drafts: unowned, isOwned });
   let policies: readonly Named[] = drafts.map(({ name, spec: { mode: _mode, ...spec } }) => ({
     name,
     spec: withReason(spec, options),

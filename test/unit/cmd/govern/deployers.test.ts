@@ -47,19 +47,31 @@ function begin(options: ChainOptions, chain: TestChain = newChain({ policies: []
   return { world, chain, propose, decide, deployers };
 }
 
+function kubectlOfAnn(args: readonly string[]) {
+  const answer = { kind: 'List', items: [], status: { userInfo: { username: 'ann' } } };
+  const text = args.includes('api-resources') ? 'pods po v1 true Pod\n' : JSON.stringify(answer);
+  return { code: 0, stdout: Buffer.from(text), stderr: '' };
+}
+
 test('P1: with several companies nobody is a deployer by default, and voters read what --deployer gives', async () => {
   const { world, decide, propose, deployers } = begin({});
-  const answer = { kind: 'List', items: [], status: { userInfo: { username: 'ann' } } };
-  world.kubectl = (args) => ({
-    code: 0,
-    stdout: Buffer.from(args.includes('api-resources') ? 'pods po v1 true Pod\n' : JSON.stringify(answer)),
-    stderr: '',
-  });
+  world.kubectl = kubectlOfAnn;
   expect(await decide('govern shop --server=https://api.example')).toContain('nobody is a deployer by default');
   expect(deployers()).toEqual([]);
   expect(await decide('govern shop --deployer ann')).toContain(`the deployer ann ${UNDOES}`);
   expect(deployers()).toEqual([{ users: ['ann'], anyCompany: true }]);
   expect((await propose('govern shop --deployer ann')).err).toContain('nothing to do');
+});
+
+test('whoever gives a new namespace to a team does not become its deployer', async () => {
+  const { world, decide, deployers } = begin({ orgs: ['alpha'], votesRequired: 2 });
+  await decide('team pay --add ann,bob');
+  world.kubectl = kubectlOfAnn;
+  const said = await decide('govern pay --team pay --server=https://api.example');
+  expect(said).toContain('nobody is a deployer by default');
+  expect(deployers()).toEqual([]);
+  await decide('govern shop --server=https://api.example');
+  expect(deployers()).toMatchObject([{ users: ['ann'] }]);
 });
 
 test('--deployer gives a deployer of a released policy the right between companies, and keeps its impersonation', async () => {
