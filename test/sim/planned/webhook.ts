@@ -37,7 +37,7 @@ export class SimWebhook {
     const self = { ...validatorOf(keys, id), org: orgOf(0) };
     const key = { of: () => keys.signer(`${id} tx`) } as unknown as NodeCore['identity']['tx'];
     const own = new OwnTransactions({ chain, self: id, key, app, submitter, checkRules, log });
-    const core = { config: { dataDir: '/sim' }, self, host, own, log, warn: log.warn, now: () => Date.now() };
+    const core = { config: { dataDir: '/sim' }, self, host, own, log, warn: () => undefined, now: () => Date.now() };
     this.#host = host;
     this.#offChain = offChainParts(core as unknown as NodeCore);
     this.#ledger = hookLedgers({
