@@ -32,6 +32,14 @@ export const clockOffBy =
     return ports;
   };
 
+/** To such a node, requests come in quick succession even on a busy machine. */
+export const clockRunsSlowly: Fault = (ports) => {
+  const now = Date.now.bind(Date);
+  const startMs = now();
+  Date.now = () => startMs + Math.floor((now() - startMs) / 5);
+  return ports;
+};
+
 /** After each of its first votes for a block, it also signs and sends one for nil. */
 export const signsTwice: Fault = (ports, { acted }) => {
   let count = 0;

@@ -19,6 +19,7 @@ export const FAULTS = {
   'spool-disk-hangs': admission.spoolDiskHangs,
   'clock-hour-ahead': consensus.clockOffBy(HOUR_MS),
   'clock-hour-behind': consensus.clockOffBy(-HOUR_MS),
+  'clock-runs-slowly': consensus.clockRunsSlowly,
   'signs-twice': consensus.signsTwice,
   'diverges-on-admitted': consensus.divergesOn('ADMITTED'),
   'diverges-on-refused': consensus.divergesOn('REFUSED'),

@@ -6,7 +6,7 @@ const FILE_SHARDS = {
   consensus: testFiles(
     'sim/{large,planned/planned,recovered,replicas,starved}.slow',
     'unit/replica/pool/fair-blocks.slow',
-    'fault/{bad-start,lying-node,notify,receivers,recovery,set-change,snapshot}',
+    'fault/{bad-start,lying-node,notify,open-block,receivers,recovery,set-change,snapshot}',
     'cluster/replicas/{backups,notifications,scaling}',
   ),
   'four-nodes': testFiles(
