@@ -185,9 +185,12 @@ podAnnotations: {}
 podLabels: {}
 nodeSelector: {}
 tolerations: []
-# Without a podAntiAffinity of yours, replicas prefer different machines, and then different zones.
+# A podAntiAffinity of yours replaces separateMachines.
 affinity: {}
-# Protects the pod from preemption, by a PriorityClass of its own, and from autoscalers that consolidate machines. Drains still evict it. auto: true for the only node of the genesis; its replicas get only the PriorityClass.
+# true: each replica needs a machine of its own, which an autoscaler then adds or keeps. false: replicas only prefer different machines, and then different zones.
+# auto: true if each already has one when the node is changed. Until then, Cluster Autoscaler may not move them. Argo CD cannot look that up, so choose a value there.
+separateMachines: auto
+# Protects the pod from preemption, by a PriorityClass of its own, and from autoscalers that consolidate machines. Drains still evict it. auto: true for the only node of the genesis; its replicas get the PriorityClass, and follow separateMachines.
 doNotDisrupt: auto
 # An existing PriorityClass, instead of that one.
 priorityClassName: ''

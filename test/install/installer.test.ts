@@ -200,6 +200,10 @@ const CASES = {
   },
   'seven replicas': { org: 'acme', genesis: FOUR.genesis, replicas: 7, affinity: RICH.affinity, doNotDisrupt: true },
   'four replicas': FOUR,
+  'replicas on separate machines': { ...FOUR, separateMachines: true },
+  'replicas that may share machines': { ...FOUR, separateMachines: false },
+  'replicas that autoscalers may move': { ...FOUR, doNotDisrupt: false },
+  'replicas with a rule of their own': { ...FOUR, affinity: RICH.affinity },
   'a page beside replicas': { ...FOUR, port: 8000, page: { url: 'https://vote.example', nodesCa: 'PEM' } },
   'a page before the genesis': { org: 'acme', page: { url: 'https://vote.example' } },
   'an upload from replicas': {

@@ -36,7 +36,7 @@ const FILE_SHARDS = {
     'cluster/{logins/*,page/*,peers,playground}',
     'tools/{build,cluster}',
   ),
-  packages: testFiles('install/{alerts,chart-objects,init,installer,package,release}'),
+  packages: testFiles('install/{alerts,chart-objects,drains,init,installer,package,release}'),
   kubelet: testFiles('install/{chart,founding,helm-hook,port,production,replicas,store,trial}'),
   volumes: testFiles('install/{backup,replicas-helm,replicas-scale,upload}'),
   store: testFiles('cluster/store*', 'fault/etcd/*', 'released/store', 'sim/store/*', 'unit/etcd/replica/replica.slow'),

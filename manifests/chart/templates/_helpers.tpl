@@ -131,6 +131,30 @@ preferredDuringSchedulingIgnoredDuringExecution:
       labelSelector:
         matchLabels: {{- include "kubectl-chain.selector" $ | nindent 10 }}
   {{- end }}
+{{- if include "kubectl-chain.separateMachines" . }}
+{{- /* The rule of a running pod also binds new ones, so without a label of its own it could never be relaxed. */}}
+requiredDuringSchedulingIgnoredDuringExecution:
+  - topologyKey: kubernetes.io/hostname
+    labelSelector:
+      matchLabels:
+        {{- include "kubectl-chain.selector" . | nindent 8 }}
+        kubectl-chain.dev/separate-machine: "true"
+{{- end }}
+{{- end -}}
+
+{{/* Empty for false. auto: each replica already has a machine to which it can return, with its volume. */}}
+{{- define "kubectl-chain.separateMachines" -}}
+{{- if kindIs "bool" .Values.separateMachines }}
+{{- if .Values.separateMachines }}true{{ end }}
+{{- else }}
+{{- $count := include "kubectl-chain.replicas" . | int }}
+{{- $machines := list }}
+{{- range until $count }}
+{{- $pod := lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" (include "kubectl-chain.name" $) .) }}
+{{- $machines = append $machines (dig "spec" "nodeName" "" $pod) }}
+{{- end }}
+{{- if eq ($machines | compact | uniq | len) $count }}true{{ end }}
+{{- end }}
 {{- end -}}
 
 {{/* Empty for false. */}}

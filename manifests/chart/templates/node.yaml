@@ -31,10 +31,17 @@
 {{- $isReplicated := include "kubectl-chain.isReplicated" . }}
 {{- $replicaEnv := list }}
 {{- $pod := . }}
+{{- $mustBeApart := false }}
+{{- $mayBePacked := false }}
 {{- if $isReplicated }}
 {{- $replicaEnv = list (dict "name" "CHAIN_NODE_REPLICA" "valueFrom" (dict "fieldRef" (dict "apiVersion" "v1" "fieldPath" "metadata.labels['apps.kubernetes.io/pod-index']"))) }}
 {{- $affinity := deepCopy (.Values.affinity | default dict) }}
-{{- if not (hasKey $affinity "podAntiAffinity") }}{{ $_ := set $affinity "podAntiAffinity" (include "kubectl-chain.replicasApart" . | fromYaml) }}{{ end }}
+{{- if not (hasKey $affinity "podAntiAffinity") }}
+{{- $apart := include "kubectl-chain.replicasApart" . | fromYaml }}
+{{- $_ := set $affinity "podAntiAffinity" $apart }}
+{{- $mustBeApart = hasKey $apart "requiredDuringSchedulingIgnoredDuringExecution" }}
+{{- $mayBePacked = not (or $mustBeApart (kindIs "bool" .Values.separateMachines)) }}
+{{- end }}
 {{- $pod = dict "Capabilities" .Capabilities "Values" (set (omit .Values "affinity") "affinity" $affinity) }}
 {{- end }}
 apiVersion: apps/v1
@@ -64,6 +71,9 @@ spec:
         {{- with .Values.cluster.hook }}
         kubectl-chain.dev/hook: {{ . | quote }}
         {{- end }}
+        {{- if $mustBeApart }}
+        kubectl-chain.dev/separate-machine: "true"
+        {{- end }}
         {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
       annotations:
         {{- $readAtStart := include "kubectl-chain.nodeConfig" . | fromYaml }}
@@ -74,6 +84,12 @@ spec:
         {{- $annotations := deepCopy (.Values.podAnnotations | default dict) }}
         {{- if and (include "kubectl-chain.doNotDisrupt" .) (or (not $isReplicated) (kindIs "bool" .Values.doNotDisrupt)) }}
         {{- $annotations = merge $annotations (dict "cluster-autoscaler.kubernetes.io/safe-to-evict" "false" "karpenter.sh/do-not-disrupt" "true") }}
+        {{- else if and $mayBePacked (not (kindIs "bool" .Values.doNotDisrupt)) }}
+        {{- /* Unlike Karpenter, Cluster Autoscaler ignores a preference, and would pack the replicas onto one machine. */}}
+        {{- $annotations = merge $annotations (dict "cluster-autoscaler.kubernetes.io/safe-to-evict" "false") }}
+        {{- else if $isReplicated }}
+        {{- /* By default, it removes no machine with an emptyDir. */}}
+        {{- $annotations = merge $annotations (dict "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" "tmp") }}
         {{- end }}
         {{- with $annotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:

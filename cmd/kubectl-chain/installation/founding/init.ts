@@ -15,6 +15,7 @@ import { changeNode } from '../node/change.ts';
 import { findNode } from '../node/installed.ts';
 import { checkedPageUrl, introducePage, withNodesCa } from '../node/page.ts';
 import { patched } from '../node/values.ts';
+import { keepApart } from '../node/replicas/keep-apart.ts';
 import { checkedCount, untilSettled } from '../node/replicas/membership.ts';
 import { refuseNetworkStorage } from '../node/storage-class.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
@@ -201,6 +202,7 @@ async function initCompany(terminal: Terminal, org: string, given: Named, runtim
   if (replicas !== undefined && !('dir' in node.settings)) {
     await runtime.startReplicas(terminal, kube, node.settings, joined);
     await untilSettled(terminal, joined);
+    await keepApart(terminal, kube, { name: org, namespace: namespaceOf(options) });
   }
   terminal.stderr('waiting for the node, then installing the gate\n');
   const gate = { name: 'kubectl-chain', failurePolicy: 'Fail' };

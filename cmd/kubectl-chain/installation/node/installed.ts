@@ -5,6 +5,7 @@ import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { failedWith } from '../../../../src/review/cluster/api-status.ts';
 import { documentIn, liveValues } from './live-values.ts';
 import { MANAGER_LABEL, type KubeObject } from './objects/parts.ts';
+import { requiresApart } from './objects/replicas.ts';
 import { refuse } from './refuse.ts';
 import type { NodeSpec } from './values.ts';
 
@@ -60,6 +61,7 @@ export async function installedNodes(
       name: statefulSet.metadata.name,
       namespace: statefulSet.metadata.namespace ?? '',
       values: liveValues(documentIn(files, 'values.json') ?? {}, statefulSet, files, service),
+      areApart: requiresApart(statefulSet),
       isHelmManaged: statefulSet.metadata.labels?.[MANAGER_LABEL] === 'Helm',
       statefulSet,
     });

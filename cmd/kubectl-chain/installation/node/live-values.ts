@@ -7,7 +7,7 @@ import { isMap, mergePatch, omit, patchBetween, type Fields } from './merge.ts';
 import { ownPriorityClassName } from './objects/disruption.ts';
 import { nodeConfig } from './objects/node-config.ts';
 import { CHECKSUM_ANNOTATION, HOOK_LABEL, MANAGER_LABEL, when } from './objects/parts.ts';
-import { REPLICA_ENV, replicasApart, replicasOf } from './objects/replicas.ts';
+import { preferApart, REPLICA_ENV, replicasOf, requiresApart } from './objects/replicas.ts';
 import { statefulSet } from './objects/stateful-set.ts';
 import { refuse } from './refuse.ts';
 import { imageValues, valueAt, withDefaults, type NodeValues } from './values.ts';
@@ -134,14 +134,14 @@ function verbatim(set: StatefulSet): Fields {
   const { resources = {}, env } = nodeContainerOf(set) ?? {};
   const { imagePullSecrets, nodeSelector, tolerations, affinity, priorityClassName, securityContext } =
     set.spec?.template.spec ?? {};
-  const isApart = isDeepStrictEqual(affinity?.podAntiAffinity, replicasApart({ name }));
+  const isGenerated = requiresApart(set) || isDeepStrictEqual(affinity?.podAntiAffinity, preferApart({ name }));
   return {
     resources,
     env: env?.filter((variable) => variable.name !== REPLICA_ENV.name),
     imagePullSecrets,
     nodeSelector,
     tolerations,
-    affinity: isApart ? omit(affinity ?? {}, ['podAntiAffinity']) : affinity,
+    affinity: isGenerated ? omit(affinity ?? {}, ['podAntiAffinity']) : affinity,
     priorityClassName: priorityClassName === ownPriorityClassName(namespace, name) ? '' : priorityClassName,
     podSecurityContext: securityContext,
   };
@@ -160,6 +160,7 @@ function additions(set: StatefulSet, values: NodeValues): Fields {
     name,
     namespace,
     values: { ...values, podLabels: {}, podAnnotations: {}, extraVolumes: [], extraVolumeMounts: [] },
+    areApart: requiresApart(set),
   });
   const [live, generated] = [set, plain].map(({ spec }) => spec?.template);
   // The user may have a volume of another kind in the place of the default Secret for receivers.

@@ -15,6 +15,7 @@ import { NODE_LABEL, when, type KubeObject } from './objects/parts.ts';
 import { replicasOf } from './objects/replicas.ts';
 import { disruptionBudget, hookObjects, newHookPath } from './objects/shared.ts';
 import { refuse } from './refuse.ts';
+import { haveSeparateMachines } from './replicas/machines.ts';
 import { valueAt, type NodeSpec } from './values.ts';
 
 /** Creates, replaces or deletes one object. With its sides swapped, it undoes itself. */
@@ -53,7 +54,9 @@ export async function planNode(kube: KubeApi, node: NodeSpec, scale: { readonly 
     ...(isAssigned && { assignedIds: true }),
     ...(isUnprotected && { doNotDisrupt: false }),
   };
-  const wanted = nodeObjects({ ...node, values }).map((object) =>
+  // Stopped replicas may start again with new volumes, and on fewer machines.
+  const areApart = scale.replicas !== 0 && (await haveSeparateMachines(kube, node));
+  const wanted = nodeObjects({ ...node, values, areApart }).map((object) =>
     titleOf(object) === `statefulset/${node.name}` ? (mergePatch(object, { spec: scale }) as KubeObject) : object,
   );
   const base = installed === undefined ? [] : nodeObjects(installed);

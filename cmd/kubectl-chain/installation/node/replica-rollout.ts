@@ -15,7 +15,7 @@ import { refuse } from './refuse.ts';
 import { deleteStuckPods, isUp, refuseFailed, refuseLate, rolloutsOf, type Rollouts } from './rollout.ts';
 import { valueAt, type NodeSpec } from './values.ts';
 
-const PAUSED = { type: 'OnDelete' };
+export const PAUSED = { type: 'OnDelete' };
 
 export const isPaused = (set: unknown): boolean => valueAt(set, ['spec', 'updateStrategy', 'type']) === PAUSED.type;
 

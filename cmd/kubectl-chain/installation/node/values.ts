@@ -81,6 +81,7 @@ export type NodeValues = Readonly<{
   nodeSelector: Labels;
   tolerations: readonly object[];
   affinity: object;
+  separateMachines: 'auto' | boolean;
   doNotDisrupt: 'auto' | boolean;
   priorityClassName: string;
   assignedIds: 'auto' | boolean;
@@ -92,6 +93,8 @@ export interface NodeSpec {
   readonly name: string;
   readonly namespace: string;
   readonly values: NodeValues;
+  /** What `separateMachines: auto` stands for. It is no setting, because each change decides it anew. */
+  readonly areApart?: boolean;
 }
 
 export const DEFAULT_VALUES = CHART.defaults as NodeValues;

@@ -162,6 +162,7 @@ const schedulingRepairs = (recovery: Text): readonly (readonly [RegExp, Text])[]
     /volume node affinity|PersistentVolume's node affinity|not-ready|unreachable/,
     say`start the machine that can reach its volume. If that machine is gone for good: ${recovery}`,
   ],
+  [/anti-affinity/, say`add a machine, or let replicas share one: ${onNode('set separateMachines=false')}`],
   [/Insufficient|Too many pods/, 'add a machine, or make room on one'],
 ];
 

@@ -1,63 +1,111 @@
+/** `test/install/drains.test.ts` compares the main verdicts with real drains. */
 import { expect, test } from 'vitest';
-import { onNode, SEE_STATUS } from '../../../../src/client/problems/problem.ts';
-import { needsAction } from '../../../../cmd/kubectl-chain/installation/production/checklist.ts';
-import { judgeReplicas } from '../../../../cmd/kubectl-chain/installation/production/replicas.ts';
+import { onNode } from '../../../../src/client/problems/problem.ts';
+import type { Placement } from '../../../../cmd/kubectl-chain/installation/production/placement-facts.ts';
+import { judgePlacement } from '../../../../cmd/kubectl-chain/installation/production/placement.ts';
+import { readyReplicas } from '../../../../cmd/kubectl-chain/installation/production/replicas.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 
 const status = (isReady: boolean) => ({ conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False' }] });
-const machine = (name: string, more: JsonObject = {}) => ({ metadata: { name }, status: status(true), ...more });
+const machine = (name: string, more: JsonObject = {}) => ({
+  metadata: { name, labels: { hostname: name, zone: name, generation: '5' } },
+  status: status(true),
+  ...more,
+});
 
 /** Each letter is the machine of one replica, and `-` is a replica that is not ready. */
-function judged(
-  placement: string,
-  machines: readonly JsonObject[],
-  spec: JsonObject = {},
-  statuses?: ReadonlyMap<number, JsonObject>,
-) {
-  const pods = placement.split('').map((nodeName, i) => ({
+const podsOn = (letters: string, spec: JsonObject = {}) =>
+  letters.split('').map((nodeName, i) => ({
     metadata: { name: `acme-${i}` },
     spec: { nodeName, ...spec },
     status: status(nodeName !== '-'),
   }));
-  return judgeReplicas(placement.length, pods, machines, 0, statuses);
-}
 
 const THREE = [machine('a'), machine('b'), machine('c')];
+const BUDGET = { metadata: { name: 'kubectl-chain' }, status: { desiredHealthy: 3, expectedPods: 4 } };
 
-test.each(['abcd', 'aabbccd'])('replicas on the machines %s survive the loss of one', (placement) => {
-  expect(judged(placement, [])).toMatchObject({
-    state: 'done',
-    text: `${placement.length} of ${placement.length} are ready, on 4 machines.`,
+const judged = (letters: string, more: Partial<Placement> = {}, spec: JsonObject = {}) =>
+  judgePlacement({
+    pods: podsOn(letters, spec),
+    isLoose: true,
+    budgets: [BUDGET],
+    machines: THREE,
+    volumeAffinities: new Map(),
+    canGrow: false,
+    canShrink: false,
+    hidden: [],
+    ...more,
   });
+
+const terms = (key: string, operator: string, value: string) => ({
+  nodeSelectorTerms: [{ matchExpressions: [{ key, operator, values: [value] }] }],
 });
 
-test('a replica that is not ready needs action', () => {
-  expect(judged('abc-', THREE)).toMatchObject({
-    state: 'failing',
-    text: '3 of 4 are ready, on 3 machines.',
-    remedies: [SEE_STATUS],
-  });
+/** Ties the volume of each replica to the value that its machine has for this label. */
+const tiedBy = (key: string, letters: string) =>
+  new Map(letters.split('').map((name, i) => [`acme-${i}`, terms(key, 'In', name)]));
+
+const generation = (operator: string) => ({
+  affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms('generation', operator, '4') } },
+});
+
+const TAINTED = { spec: { taints: [{ key: 'gpu', value: 'yes', effect: 'NoSchedule' }] } };
+
+test.each(['abcd', 'aabbccd'])('replicas on the machines %s survive the loss of one', (letters) => {
+  expect(judged(letters)).toBeUndefined();
 });
 
 test('as in status, a replica that does not answer the others is not ready, even if its pod is', () => {
   const statuses = new Map([0, 1, 3].map((number) => [number, { ready: true }]));
-  expect(judged('abcd', [], {}, statuses)).toMatchObject({ state: 'failing', text: expect.stringMatching(/^3 of 4/) });
+  expect(readyReplicas(podsOn('abc-'))).toHaveLength(3);
+  expect(readyReplicas(podsOn('abc-'), statuses)).toHaveLength(2);
 });
 
-test('replicas that share a machine need action if another one is free', () => {
-  const item = judged('abbc', [...THREE, machine('d')]);
-  expect(needsAction(item)).toBe(true);
-  expect(item.remedies).toEqual([onNode('rebuild acme-2')]);
+test.each<[string, JsonObject, JsonObject?]>([
+  ['is free', {}],
+  ['has a taint that they tolerate', TAINTED, { tolerations: [{ key: 'gpu', value: 'yes' }] }],
+  ['fits their affinity', {}, generation('Gt')],
+])('replicas that share a machine need action if another one %s', (_, fourth, spec) => {
+  expect(judged('abbc', { machines: [...THREE, machine('d', fourth)] }, spec)).toMatchObject({
+    state: 'missing',
+    remedies: [onNode('rebuild acme-2')],
+  });
+});
+
+test('replicas that are packed need action even if the cluster has fewer than four machines', () => {
+  expect(judged('aaaa')).toMatchObject({ state: 'missing' });
 });
 
 test.each<[string, JsonObject[], JsonObject?]>([
   ['does not exist', []],
-  ['is tainted', [machine('d', { spec: { taints: [{ key: 'gpu', effect: 'NoSchedule' }] } })]],
+  ['is tainted', [machine('d', TAINTED)], { tolerations: [{ key: 'spot', operator: 'Exists' }] }],
   ['is cordoned', [machine('d', { spec: { unschedulable: true } })]],
   ['is down', [machine('d', { status: status(false) })]],
-  ['is in another pool', [machine('d')], { nodeSelector: { pool: 'system' } }],
+  ['is in another pool', [machine('d', { metadata: { name: 'd' } })], { nodeSelector: { generation: '5' } }],
+  ['does not fit their affinity', [machine('d', { metadata: { name: 'd' } })], generation('Gt')],
 ])('if the fourth machine %s, the item is done and names the limit', (_, fourth, spec) => {
-  const { state, text } = judged('abbc', [...THREE, ...fourth], spec);
-  expect(state).toBe('done');
-  expect(text).toMatch(/on 3 machines\..*the loss of a machine, the replicas need 4 machines/);
+  expect(judged('abbc', { machines: [...THREE, ...fourth] }, spec)).toMatchObject({
+    state: 'done',
+    text: expect.stringMatching(/the loss of a machine, the replicas need 4 machines/),
+  });
+});
+
+test('an autoscaler frees replicas with zonal volumes, but not those with local ones', () => {
+  const withVolumes = (key: string) => judged('abbc', { canGrow: true, volumeAffinities: tiedBy(key, 'abbc') });
+  expect(withVolumes('zone')).toMatchObject({ state: 'missing', remedies: [onNode('set separateMachines=true')] });
+  expect(withVolumes('hostname')).toMatchObject({ state: 'failing', failsCheck: true });
+});
+
+test('seven replicas block a drain too, although they would survive the loss of that machine', () => {
+  expect(judged('aabbccd', { volumeAffinities: tiedBy('zone', 'aabbccd') })).toMatchObject({ failsCheck: true });
+});
+
+test('beside Cluster Autoscaler, a mere preference needs action unless somebody has chosen it', () => {
+  expect(judged('abcd', { canShrink: true })).toMatchObject({ state: 'missing' });
+  expect(judged('abcd', { canShrink: true, isLoose: false })).toBeUndefined();
+});
+
+test('replicas need exactly one budget', () => {
+  expect(judged('abcd', { budgets: [] })).toMatchObject({ state: 'missing' });
+  expect(judged('abcd', { budgets: [BUDGET, BUDGET] })).toMatchObject({ failsCheck: true });
 });

@@ -35,6 +35,7 @@ test.each<[string, object, string, RegExp]>([
   ['a deleted StatefulSet', { set: null }, 'no-statefulset', /does not exist -> install it again/],
   ['a refused pod', { set: { spec: { replicas: 1 } }, warning: { message: 'exceeded quota' } }, 'pod-refused', /not created its pod: exceeded quota/],
   ['a drain', unscheduled('0/1 nodes are available: 1 node(s) were unschedulable. preemption: no'), 'unschedulable', /unschedulable\. -> after a drain: kubectl uncordon/],
+  ['no machine of its own', unscheduled("3 node(s) didn't match pod anti-affinity rules"), 'unschedulable', /add a machine.*separateMachines=false/],
   ['no room', unscheduled('0/2 nodes are available: 2 Insufficient memory.'), 'unschedulable', /make room/],
   ['a volume on a machine that is gone', unscheduled("2 node(s) didn't match PersistentVolume's node affinity"), 'unschedulable', /start the machine.*node restore/],
   ['a deleted claim', unscheduled('persistentvolumeclaim "data-acme-0" not found'), 'unschedulable', /volume is lost: kubectl chain node restore/],

@@ -113,7 +113,9 @@ export async function restore(terminal: Terminal, file: string, options: Restore
         if (!failedWith(error, 'Forbidden') || isGateDown(error)) throw error;
         warn(terminal, `you are not allowed to create ${titleOf(object)}; an administrator must check that it exists`);
       });
-    if (isInstalled(target) && patches.length === 0 && values.replicas === target.values.replicas)
+    // The cluster may have lost machines, so the replicas must be able to share one.
+    const keepsPlacement = isInstalled(target) && (target.isHelmManaged || target.areApart !== true);
+    if (keepsPlacement && patches.length === 0 && values.replicas === target.values.replicas)
       await scale(kube, node, 0);
     else await applyNode(terminal, kube, node, { replicas: 0 });
     try {

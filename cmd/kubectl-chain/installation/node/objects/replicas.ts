@@ -1,8 +1,9 @@
 /** What a node has only when it runs as replicas. Pod N of its StatefulSet is replica N. */
+import { isDeepStrictEqual } from 'node:util';
 import { REPLICA_VARIABLE } from '../../../../../src/config/config.ts';
 import type { Service, StatefulSet } from '../../../../../src/kube/objects.ts';
 import { REPLICAS_ANNOTATION } from '../../../core/cluster/replica-pods.ts';
-import type { NodeSpec } from '../values.ts';
+import type { Labels, NodeSpec, NodeValues } from '../values.ts';
 import { metadataOf, selectorOf, when } from './parts.ts';
 
 type Named = Pick<NodeSpec, 'name'>;
@@ -42,9 +43,11 @@ export const REPLICA_ENV = {
   valueFrom: { fieldRef: { apiVersion: 'v1', fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } },
 };
 
+const MACHINE_LABEL = 'kubernetes.io/hostname';
+
 /** Not a second spread constraint: the scheduler would then ignore both constraints on machines without a zone. */
-export function replicasApart(node: Named): object {
-  const weights = { 'kubernetes.io/hostname': 100, 'topology.kubernetes.io/zone': 20 };
+export function preferApart(node: Named): object {
+  const weights = { [MACHINE_LABEL]: 100, 'topology.kubernetes.io/zone': 20 };
   return {
     preferredDuringSchedulingIgnoredDuringExecution: Object.entries(weights).map(([topologyKey, weight]) => ({
       weight,
@@ -52,6 +55,32 @@ export function replicasApart(node: Named): object {
     })),
   };
 }
+
+/** Only pods with this label exclude each other. The rule of a running pod also binds new ones, so without the label it could never be relaxed. */
+const APART_LABEL = { 'kubectl-chain.dev/separate-machine': 'true' };
+
+function requireApart(node: Named): object {
+  const labelSelector = { matchLabels: { ...selectorOf(node), ...APART_LABEL } };
+  return {
+    ...preferApart(node),
+    requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: MACHINE_LABEL, labelSelector }],
+  };
+}
+
+export const isPlacedAutomatically = ({ replicas, separateMachines, affinity }: NodeValues): boolean =>
+  replicas > 1 && separateMachines === 'auto' && !('podAntiAffinity' in affinity);
+
+function mustBeApart({ values, areApart = false }: NodeSpec): boolean {
+  if (values.replicas === 1 || 'podAntiAffinity' in values.affinity) return false;
+  return values.separateMachines === 'auto' ? areApart : values.separateMachines;
+}
+
+export const replicasApart = (node: NodeSpec): object => (mustBeApart(node) ? requireApart(node) : preferApart(node));
+
+export const apartLabels = (node: NodeSpec): Labels => (mustBeApart(node) ? APART_LABEL : {});
+
+export const requiresApart = (set: StatefulSet): boolean =>
+  isDeepStrictEqual(set.spec?.template.spec?.affinity?.podAntiAffinity, requireApart(set.metadata));
 
 export const ROLLING_UPDATE = { type: 'RollingUpdate', rollingUpdate: { partition: 0 } };
 

@@ -24,7 +24,7 @@ import {
   webhookPortOf,
   when,
 } from './parts.ts';
-import { REPLICA_ENV, replicasApart, replicated } from './replicas.ts';
+import { apartLabels, REPLICA_ENV, replicasApart, replicated } from './replicas.ts';
 import { backupClaimOf, hasBackupJob, hasSchedule } from './upload.ts';
 
 const MOUNTS = [
@@ -60,10 +60,15 @@ export function statefulSet(node: NodeSpec): StatefulSet {
   const isReplicated = values.replicas > 1;
   const set = singleton(metadataOf(node), selectorOf(node), values.storage, {
     metadata: {
-      labels: { ...podLabelsOf(node), ...nonEmpty({ [HOOK_LABEL]: values.cluster.hook }), ...values.podLabels },
+      labels: {
+        ...podLabelsOf(node),
+        ...nonEmpty({ [HOOK_LABEL]: values.cluster.hook }),
+        ...apartLabels(node),
+        ...values.podLabels,
+      },
       annotations: {
         [CHECKSUM_ANNOTATION]: configChecksum(values),
-        ...autoscalerAnnotations(values),
+        ...autoscalerAnnotations(node),
         ...values.podAnnotations,
       },
     },

@@ -72,7 +72,6 @@ export async function removeClaims(
     );
 }
 
-/** The scheduler only prefers other machines. */
 export async function describeMachines(kube: KubeApi, node: NodeSpec): Promise<string> {
   const pods = [...(await podsOf(kube, node))].flatMap(([n, pod]) => (n < node.values.replicas ? [pod] : []));
   const machines = new Set(pods.map(({ spec }) => spec?.nodeName)).size;

@@ -12,9 +12,11 @@ import { claimNameOf } from '../claim.ts';
 import { findNode, type InstalledNode } from '../installed.ts';
 import { podName, replicaNumbers } from '../objects/replicas.ts';
 import { refuse } from '../refuse.ts';
+import { areAllUp } from '../replica-rollout.ts';
 import { failureOf, lastWarning, START_TIMEOUT_MS } from '../rollout.ts';
 import { untilPodIsGone } from '../volume/stop.ts';
 import { checkMayExec, copyIfEmpty, hasEmptyVolume } from './copy.ts';
+import { allowSharing, keepApart } from './keep-apart.ts';
 import { freshMembership, refuseWithLeftPods } from './membership.ts';
 import { allClaimsOf, deleteClaims, describeMachines, isServing, podsOf } from './pods.ts';
 
@@ -52,7 +54,10 @@ export async function rebuild(terminal: Terminal, word: string, options: Rebuild
     await replaceVolume(terminal, kube, node, replica);
   }
   await copyIfEmpty(terminal, options, node, replica);
-  if (isValidator) await untilServing(terminal, kube, node, replica);
+  if (isValidator) {
+    await untilServing(terminal, kube, node, replica);
+    if (await areAllUp(kube, node)) await keepApart(terminal, kube, node);
+  }
   terminal.stdout(`pod/${pod} rebuilt\n`);
   terminal.stderr(isValidator ? await describeMachines(kube, node) : 'Next, run `kubectl chain node scale` again.\n');
 }
@@ -101,7 +106,12 @@ async function requireQuorum(terminal: Terminal, options: GlobalOptions, pod: st
 }
 
 /** The claim goes first, so that the pod's successor cannot start on it. */
-async function replaceVolume(terminal: Terminal, kube: KubeApi, node: InstalledNode, replica: number): Promise<void> {
+export async function replaceVolume(
+  terminal: Terminal,
+  kube: KubeApi,
+  node: InstalledNode,
+  replica: number,
+): Promise<void> {
   const name = podName(node, replica);
   const deletePod = async (): Promise<void> => {
     const uid = (await podsOf(kube, node)).get(replica)?.metadata?.uid;
@@ -109,6 +119,7 @@ async function replaceVolume(terminal: Terminal, kube: KubeApi, node: InstalledN
     if (uid !== undefined) await untilPodIsGone(terminal, kube, { name, namespace: node.namespace, uid });
   };
   const old = (await allClaimsOf(kube, node)).get(replica)?.metadata?.uid;
+  await allowSharing(terminal, kube, node);
   await deleteClaims(terminal, kube, node, (n) => n === replica);
   await deletePod();
   const isReplaced = await pollUntil(terminal, START_TIMEOUT_MS, async () => {

@@ -25,6 +25,7 @@ import { untilReady } from '../rollout.ts';
 import { patched, type NodeSpec } from '../values.ts';
 import { refuseDuringSwap } from '../volume/swap.ts';
 import { copyToEmpty } from './copy.ts';
+import { keepApart } from './keep-apart.ts';
 import { checkedCount, membershipOf, untilSettled, type Membership } from './membership.ts';
 import { deleteClaims, describeMachines, removeClaims } from './pods.ts';
 import { checkOneCompany, checkScaling } from './scale-checks.ts';
@@ -170,6 +171,7 @@ async function carryOut(scaling: Scaling, { validators }: Membership): Promise<'
     terminal.stderr(
       "note: these volumes hold the node's keys, so erase their disks yourself if the reclaim policy is Retain\n",
     );
+  await keepApart(terminal, kube, node);
   if (count > 1) terminal.stderr(await describeMachines(kube, wanted));
   return hasCopied || hasDeleted ? 'changed' : 'kept';
 }
