@@ -19,3 +19,11 @@ describe('P7 never fork: two validators are locked on two values, and the older 
     expect(total(results, 'coverage')['old-polka-refused']).toBeGreaterThanOrEqual(4);
   });
 });
+
+describe('P7 never fork: a locked validator sees a later polka for another value', () => {
+  it('moves its lock to that value', async () => {
+    const { failure, results } = await firstViolation(all.map((options) => ({ ...options, director: 'relock' })));
+    expect(failure).toBeNull();
+    expect(total(results, 'coverage')['relock']).toBeGreaterThanOrEqual(3);
+  });
+});

@@ -101,7 +101,6 @@ const mixedMin: Readonly<Record<string, number>> = {
   upgraded: 8,
   'upgraded-in-storm': 5,
   receipted: 240,
-  relock: 10,
   unlock: 3,
   'byzantine-lie-handover': 20,
   'byzantine-leaver': 30,

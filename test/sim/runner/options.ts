@@ -59,9 +59,9 @@ export type ByzantineKind = (typeof byzantineKinds)[number] | typeof recovered |
 
 /**
  * What the director always does. `starve`: one validator receives every vote, or every prevote, but no block, for longer than any timer. `cross`: two
- * validators lock two values, and the older value is proposed again.
+ * validators lock two values, and the older value is proposed again. `relock`: a locked validator sees a polka for another value.
  */
-const directorPlans = ['starve', 'cross'] as const;
+const directorPlans = ['starve', 'cross', 'relock'] as const;
 export type DirectorPlan = (typeof directorPlans)[number];
 
 /** A height of 64 nodes takes seconds, so their storm is short. */

@@ -80,7 +80,7 @@ export class Director {
       const starves = this.#plan === undefined ? this.#prng.chance(0.25) : this.#onlyStarves;
       this.#starved = starves ? this.#prng.pick(this.#validators) : null;
       this.#isDeaf = this.#onlyStarves && this.#prng.chance(0.5);
-      this.#isCrossed = this.#plan === 'cross' || this.#prng.chance(0.5);
+      this.#isCrossed = this.#plan === 'cross' || this.#plan === 'relock' || this.#prng.chance(0.5);
       this.#rounds = this.#starved !== null ? 0 : this.#isCrossed ? 3 : this.#prng.between(2, 5);
       this.#round = -1;
       this.#untilMs = timeline.nowMs + this.#patienceMs;
@@ -190,12 +190,16 @@ export class Director {
       this.#world.timeline.after(prng.between(400, 1_200), () => this.#crash(locker));
   }
 
-  /** The third proposer locks the first value, and the first proposer the second one. Then the third proposes a value that is older than that lock. */
+  /**
+   * The third proposer locks the first value, and the first proposer the second one. Then the third proposes a value that is older than that lock.
+   * With `relock`, the third locks the second value too.
+   */
   #cross(round: number, all: readonly number[]): void {
     const [first = 0, second, third = 0] = [0, 1, 2].map((at) => all[proposerOf(this.#height, at, all.length)]);
     const rest = all.filter((seat) => seat !== first && seat !== second && seat !== third);
     if (round === 0) this.#plans.set(0, { deprived: new Set(rest.slice(0, 1)), lockers: new Set([third]) });
-    if (round === 1) this.#plans.set(1, { deprived: new Set(), lockers: new Set([first]) });
+    const locker = this.#plan === 'relock' ? third : first;
+    if (round === 1) this.#plans.set(1, { deprived: new Set(), lockers: new Set([locker]) });
   }
 
   /** Its lock must be in its log. */
