@@ -18,11 +18,13 @@ import {
 import { rememberGate } from '../../cmd/kubectl-chain/installation/gate/founded-gate.ts';
 import { writeMemberKey } from '../../cmd/kubectl-chain/keys/key-files.ts';
 import { nodeObjects, nodeService } from '../../cmd/kubectl-chain/installation/node/objects/all.ts';
+import { hookHost } from '../../cmd/kubectl-chain/installation/node/objects/parts.ts';
 import { valuesWith, type NodeValues } from '../../cmd/kubectl-chain/installation/node/values.ts';
 import { utf8Decode, utf8Encode } from '../../src/codec/index.ts';
 import { nativeBackend } from '../../src/crypto/index.ts';
 import { loadGenesis } from '../../src/ledger/index.ts';
 import { keygenOnce } from '../../src/operate/keygen-once.ts';
+import { hookName } from '../../src/review/cluster/configurations.ts';
 import type { OrgId } from '../../src/types/brand.ts';
 import type { Cluster, ClusterUser } from '../control-plane/cluster.ts';
 import { hookUrl } from './hooks.ts';
@@ -59,9 +61,11 @@ interface CompanyPlan {
   /** None for a single node. */
   readonly replicaAddresses: readonly string[];
   readonly hook: HookState;
+  /** False: the gate has a URL in place of the webhook's Service. */
+  readonly usesService: boolean;
   readonly nodeAgents: readonly string[];
   readonly canary: object | undefined;
-  /** Starts the first node, and what takes the place of the webhook's Service. */
+  /** Starts the first node, and what takes the place of the cluster's network. */
   readonly start: (chain: Pick<PlaygroundState, 'chainName' | 'genesisHash' | 'nodes' | 'hooks'>) => Promise<void>;
   readonly startReplicas: () => Promise<void>;
 }
@@ -116,7 +120,7 @@ export async function runInit(site: Site, plan: CompanyPlan): Promise<void> {
 }
 
 function localProcess({ layout, cluster }: Site, plan: CompanyPlan): PodRuntime {
-  const { node, apiPort, hook, nodeAgents, canary, start, startReplicas } = plan;
+  const { node, apiPort, hook, usesService, nodeAgents, canary, start, startReplicas } = plan;
   const files = layout.org(node.org);
   return {
     replicaAddresses: () => plan.replicaAddresses,
@@ -126,7 +130,7 @@ function localProcess({ layout, cluster }: Site, plan: CompanyPlan): PodRuntime 
       const { org: name, namespace } = settings;
       const values = valuesWith(preparedValues(settings));
       await applyAll(kube, [namespaceManifest(namespace), nodeService({ name, namespace, values })]);
-      return generateNodeKeys(layout, { ...node.ports, api: apiPort }, settings);
+      return generateNodeKeys(layout, { ...node.ports, api: apiPort }, hookHost(hook.name, namespace), settings);
     },
 
     async configure(_terminal, kube, settings, duties, { heartbeatUrl }) {
@@ -138,8 +142,13 @@ function localProcess({ layout, cluster }: Site, plan: CompanyPlan): PodRuntime 
       // `init` grants this access only if the node has the address of a Service.
       const users = genesis.bindings.map(({ user }) => user);
       await applyAll(kube, [...objects, clientRole(namespace), clientBinding(namespace, users)]);
+      await leadToThisMachine(kube, namespace, hook.name);
 
-      const served = { ...hook, pathSecret: await hookPath(kube, namespace, hook.name) };
+      const served = {
+        ...hook,
+        ...(usesService && { service: hookHost(hook.name, namespace) }),
+        pathSecret: await hookPath(kube, namespace, hook.name),
+      };
       writeFileSync(files.genesis, duties.genesis);
       writeFileSync(files.hookPath, served.pathSecret, { mode: 0o600 });
       writeFileSync(files.observerKubeconfig, await serviceAccountKubeconfig(kube, cluster, settings), { mode: 0o600 });
@@ -147,11 +156,17 @@ function localProcess({ layout, cluster }: Site, plan: CompanyPlan): PodRuntime 
       writeNodeConfig(layout, node, values, { webhook: { nodeAgents }, cluster: { canary }, notify });
       await start({ chainName: genesis.chainName, genesisHash: hash, nodes: [node], hooks: [served] });
 
-      // Without a cluster network, the API server cannot reach the webhook's Service.
+      // An ExternalName cannot map a port to another, so the gate must name the port of this playground.
       const webhookCa = readFileSync(layout.webhookCaFile, 'utf8');
       rememberGate(layout.chainHome, hash, { namespace, hook: [`${hook.name}=${hookUrl(served)}`], webhookCa });
     },
   };
+}
+
+/** There is no cluster network, so the webhook's Service becomes another name for this machine. */
+async function leadToThisMachine(kube: KubeApi, namespace: string, hook: string): Promise<void> {
+  const patch = JSON.stringify({ spec: { type: 'ExternalName', externalName: 'localhost' } });
+  await kube.run(['patch', 'service', hookName(hook), `--namespace=${namespace}`, `--patch=${patch}`]);
 }
 
 /** The receivers, with the files of their Secret in `dir` instead of /notify. */
@@ -172,6 +187,7 @@ async function mountedReceivers(
 async function generateNodeKeys(
   layout: PlaygroundLayout,
   ports: NodeState['ports'],
+  serviceHost: string,
   { org, members, votesRequired }: PodSettings,
 ): Promise<string> {
   const { dir, nodeDir } = layout.org(org);
@@ -185,7 +201,7 @@ async function generateNodeKeys(
     dir: nodeDir,
     peerAddress: `127.0.0.1:${ports.peer}`,
     apiUrl: `https://127.0.0.1:${ports.api}`,
-    hosts: ['localhost'],
+    hosts: ['localhost', serviceHost],
     memberFiles,
     votesRequired,
     passphrase: null,

@@ -40,10 +40,10 @@ export function writeEnv(layout: PlaygroundLayout, cluster: Cluster, state: Play
     users: membersOf(state).map(({ org, person }) => ({ name: person, org, kubeconfigContext: person })),
     unboundUser: { name: UNBOUND_USER, kubeconfigContext: UNBOUND_USER },
     hooks: state.hooks.map((hook) => ({ orgs: hook.orgs, url: hookUrl(hook) })),
-    webhookUrls: state.nodes.map(({ org, ports }) => ({
-      org,
-      url: hookUrl({ ...state.hooks.find(({ orgs }) => orgs.includes(org)), port: ports.webhook }),
-    })),
+    webhookUrls: state.nodes.map(({ org, ports }) => {
+      const { pathSecret } = state.hooks.find(({ orgs }) => orgs.includes(org)) ?? {};
+      return { org, url: hookUrl({ port: ports.webhook, ...(pathSecret !== undefined && { pathSecret }) }) };
+    }),
     ...(state.page && {
       page: {
         url: state.page.url,

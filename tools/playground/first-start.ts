@@ -64,6 +64,8 @@ export async function foundCompany(layout: PlaygroundLayout, options: CompanyOpt
       apiPort: apiPort ?? node.ports.api,
       replicaAddresses: peerAddresses(nodes),
       hook,
+      // The API server reads a static guard before it knows any Service.
+      usesService: options.staticGuard !== true,
       nodeAgents: nodeAgents(controlPlane),
       canary: options.canary,
       start: async (chain) => {

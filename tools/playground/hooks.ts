@@ -22,8 +22,8 @@ export function failoverArguments(layout: PlaygroundLayout, hook: string): strin
   return [layout.chainNode, 'failover', '--config', layout.hookConfig(hook)];
 }
 
-export function hookUrl({ port, pathSecret }: Pick<HookState, 'port' | 'pathSecret'>): string {
-  return `https://127.0.0.1:${port}/admit${pathSecret === undefined ? '' : `/${pathSecret}`}`;
+export function hookUrl({ service, port, pathSecret }: Pick<HookState, 'service' | 'port' | 'pathSecret'>): string {
+  return `https://${service ?? '127.0.0.1'}:${port}/admit${pathSecret === undefined ? '' : `/${pathSecret}`}`;
 }
 
 /** The configurations of the failovers, and the authorities of the webhooks of the nodes, any of which may answer. */

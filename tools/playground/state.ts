@@ -32,6 +32,8 @@ export interface NodeState extends ProgramState, Member {
 
 export interface HookState extends ProgramState, HookGroup {
   readonly port: number;
+  /** The host name of the Service through which the API server calls it. Without one, it calls 127.0.0.1. */
+  readonly service?: string;
   /** The secret end of its URL. Without one, the API server presents a client certificate. */
   readonly pathSecret?: string;
   /** The only replicas that get its connections. */
