@@ -31,6 +31,8 @@ export interface Answered {
   readonly answer: Answer;
   /** The request has a uid that the API server has just drawn. */
   readonly isUnguessable?: boolean;
+  /** The API server stores at most one of all requests that are identical to this one. */
+  readonly isOfOneVersion?: boolean;
 }
 
 /** Handles the request bodies of one path of the webhook. */

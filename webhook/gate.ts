@@ -107,7 +107,7 @@ export class Gate implements ReviewHook {
         handle,
       });
     const answer = await within(review.subject.user, isRepeatable ? reattested : () => handle(review));
-    const isUnguessable = review.hasNewUid === true;
-    return { uid: review.subject.admissionUid, answer: withUnknown(answer, review.unknown), isUnguessable };
+    const { subject, hasNewUid: isUnguessable = false, isOfOneVersion = false } = review;
+    return { uid: subject.admissionUid, answer: withUnknown(answer, review.unknown), isUnguessable, isOfOneVersion };
   }
 }

@@ -51,6 +51,8 @@ export interface WebhookLimits {
   readonly recordTimeoutMs: number;
   /** The API server closes idle connections after 90 s. It must close first: otherwise a request is sometimes lost. */
   readonly keepAliveTimeoutMs: number;
+  /** An idle connection that the API server does not use first is closed after this time. The waves of a release follow each other sooner. */
+  readonly spareIdleMs: number;
   /** How long close() waits for requests in progress. */
   readonly drainTimeoutMs: number;
 }
@@ -72,6 +74,7 @@ export const LIMITS_DEFAULT: WebhookLimits = {
   answerTimeoutMs: 8_000,
   recordTimeoutMs: 1_500,
   keepAliveTimeoutMs: 120_000,
+  spareIdleMs: 5_000,
   drainTimeoutMs: 10_000,
 };
 

@@ -44,10 +44,10 @@ export class RecordHook implements ReviewHook {
     try {
       const read = await reader.read(bytes, answerByMs, 'record');
       if (!read.ok) throw read.error;
-      const { subject } = read.review;
+      const { subject, hasNewUid: isUnguessable = false, isOfOneVersion = false } = read.review;
       const isForged = await this.#isForged(read.review, answerByMs);
       const answer = isForged ? notOfControllerAnswer(subject) : await recordReview(read.review, answerByMs, records);
-      return { uid: subject.admissionUid, answer, isUnguessable: read.review.hasNewUid === true };
+      return { uid: subject.admissionUid, answer, isUnguessable, isOfOneVersion };
     } catch (error) {
       throw isChainError(error, 'WEBHOOK_NOT_RECORDED') ? error : this.missed(error);
     } finally {

@@ -15,6 +15,7 @@ import { isTrusted, keyIn, refuseCaller, type CallerRule } from './http/caller.t
 import { Connections } from '../src/net/inbound-connections.ts';
 import { answerTimeoutMs, SHORT_RESERVE_MS } from './http/deadline.ts';
 import { RecentCallers } from './http/recent-callers.ts';
+import { SpareConnections } from './http/spare-connections.ts';
 import { Gate } from './gate.ts';
 import { noMetrics, type Refusal } from './metrics.ts';
 import { UnknownFieldReporter } from './review/unknown-fields.ts';
@@ -137,6 +138,7 @@ export function createWebhook(options: WebhookOptions): Webhook {
     connections.markActive(socketOf(request));
     done();
   });
+  const { onResponse } = new SpareConnections(app, confirmations, limits.spareIdleMs);
 
   /**
    * Returns a function that creates the handler of a route. Pass that function a `confirmPath` if the API server makes
@@ -234,8 +236,9 @@ export function createWebhook(options: WebhookOptions): Webhook {
     app.post(ADMISSION_PATH + secret + OPEN_PATH_SUFFIX, { onRequest: authenticate }, admitOpen());
     app.post(RECORD_PATH + secret, { onRequest: authenticate }, record());
   }
-  app.post(`${ADMISSION_PATH}/:secret${DECIDE_PATH_SUFFIX}`, { onRequest: authenticate }, admit(CONFIRM_PATHS.admit));
-  app.post(`${RECORD_PATH}/:secret${DECIDE_PATH_SUFFIX}`, { onRequest: authenticate }, record(CONFIRM_PATHS.record));
+  const deciding = { onRequest: authenticate, onResponse };
+  app.post(`${ADMISSION_PATH}/:secret${DECIDE_PATH_SUFFIX}`, deciding, admit(CONFIRM_PATHS.admit));
+  app.post(`${RECORD_PATH}/:secret${DECIDE_PATH_SUFFIX}`, deciding, record(CONFIRM_PATHS.record));
 
   const confirmRoute = new ConfirmRoute({
     confirmations,
@@ -245,7 +248,7 @@ export function createWebhook(options: WebhookOptions): Webhook {
     onAsked: () => void (askedMs = performance.now()),
   });
   for (const path of Object.values(CONFIRM_PATHS))
-    app.post(path, async (request, reply) => {
+    app.post(path, { onResponse }, async (request, reply) => {
       // This path needs no secret, but the caller must still pass all the other checks.
       const refusal = refuseCaller(socketOf(request), '', { ...rule(), pathSecret: undefined });
       if (refusal !== undefined) throw refused(refusal, request);

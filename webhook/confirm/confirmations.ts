@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { ValidatorId } from '../../src/types/brand.ts';
 import type { Answered } from '../answer.ts';
 import { withTimeout } from '../with-timeout.ts';
-import { Decision, DECISION_LIFE_MS, type Decided, type Trust } from './decision.ts';
+import { COPIES_MS, Decision, DECISION_LIFE_MS, type Decided, type Trust } from './decision.ts';
 import { decodeMessages, type Reply } from './messages.ts';
 import { Offers, type Offer } from './offers.ts';
 import { Peers, type HookPeers } from './peers.ts';
@@ -46,6 +46,15 @@ export class Confirmations {
     return this.#peers.areAllConnected;
   }
 
+  get hasOtherNodes(): boolean {
+    return this.#peers.count > 0;
+  }
+
+  /** When any node of the webhook last received a deciding call, by `performance.now()`. */
+  get lastCallMs(): number {
+    return this.#offers.lastMs;
+  }
+
   /** Whether a confirming call at another node may still need this one. */
   get hasOpenDecisions(): boolean {
     return this.#decisions.values().some(({ isOpen }) => isOpen);
@@ -71,14 +80,14 @@ export class Confirmations {
       decision.end();
       throw error;
     });
-    const { uid, answer, isUnguessable = false } = answered;
+    const { uid, answer, isUnguessable = false, isOfOneVersion = false } = answered;
     if (answer.refusal !== undefined) decision.noteRefused();
     const isDeferred = answer.refusal !== undefined && (await this.#hasAllowedTwin(own, byMs));
-    decision.decide({ answer, isUnguessable, isDeferred });
+    decision.decide({ answer, isUnguessable, isDeferred, isShared: isOfOneVersion && answer.refusal === undefined });
     return isDeferred ? { uid, answer: { outcome: 'deferred' } } : answered;
   }
 
-  /** The decision for a confirming call, which no other call gets; undefined if it is given up first. */
+  /** The decision for a confirming call, which no other call gets unless it is shared; undefined if it is given up first. */
   async claim(hash: string, caller: Caller): Promise<(Decided & { readonly trust: Trust }) | undefined> {
     for (;;) {
       const offer = await this.#offers.next(hash, () => true, caller.givenUp);
@@ -92,7 +101,8 @@ export class Confirmations {
           : this.#peers.ask(node, (question) => ({ type: 'claim', question, id, trust }));
       const reply = await Promise.race([claimed, caller.givenUp]);
       if (reply === undefined) return undefined;
-      offer.isGone = true;
+      const isCopy = reply.decided?.isShared === true && trust === 'stranger';
+      offer.goneMs = offer.atMs + (isCopy ? COPIES_MS : 0);
       if (reply.decided !== undefined) return { ...reply.decided, trust };
       caller.onMiss();
     }

@@ -9,6 +9,8 @@ export type Trust = (typeof TRUSTS)[number];
 
 /** How long after the deciding call a claim must still wait for a better one. The API server starts both calls at the same moment. */
 const PATIENCE_MS: Readonly<Record<Trust, number>> = { proven: 0, neighbour: 25, stranger: 500 };
+/** Strangers get copies of a shared decision for as long as they would otherwise have waited for each other. */
+export const COPIES_MS = PATIENCE_MS.stranger;
 /** The timeout of both entries: no confirming call of this request comes later. */
 export const DECISION_LIFE_MS = 10_000;
 /** If its confirming call was lost, a refusal must not meet the same request again after the votes. */
@@ -20,9 +22,14 @@ export interface Decided {
   readonly isUnguessable: boolean;
   /** The deciding call has kept this refusal to itself, so only the confirming call can give the reason. */
   readonly isDeferred: boolean;
+  /**
+   * It allows a change of one version of an object, which cannot be stored twice. So a stranger gets a copy, and need not wait for a better claim.
+   * Behind a tunnel with several addresses, the API server itself is often a stranger.
+   */
+  readonly isShared?: boolean | undefined;
 }
 
-/** The answer to one deciding call. It is handed to one confirming call only, because an exec or an eviction could otherwise run twice with one record. */
+/** The answer to one deciding call. Unless it is shared, it is handed to one confirming call only, because an exec or an eviction could otherwise run twice with one record. */
 export class Decision {
   readonly #openedMs = performance.now();
   readonly #claims = new Map<(decided: Decided | undefined) => void, Trust>();
@@ -80,13 +87,23 @@ export class Decision {
     if (decided === undefined || best === undefined) return;
     if (!this.isOpen) return this.end();
     const [resolve, trust] = best;
-    const waitMs = decided.isUnguessable ? 0 : this.#openedMs + PATIENCE_MS[trust] - performance.now();
+    const isCopy = decided.isShared === true && trust === 'stranger';
+    // If the API server's call is proven and on time, somebody who guesses gets no copy either.
+    const patienceMs = PATIENCE_MS[isCopy ? 'neighbour' : trust];
+    const waitMs = decided.isUnguessable ? 0 : this.#openedMs + patienceMs - performance.now();
     clearTimeout(this.#timer);
     if (waitMs > 0) {
       this.#timer = setTimeout(() => this.#handOut(), waitMs);
       return;
     }
+    if (isCopy) return this.#handOutCopies(decided);
     resolve(decided);
     this.end();
+  }
+
+  #handOutCopies(decided: Decided): void {
+    for (const resolve of this.#claims.keys()) resolve(decided);
+    this.#claims.clear();
+    this.#endMs = this.#openedMs + COPIES_MS;
   }
 }

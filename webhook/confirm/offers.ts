@@ -18,8 +18,8 @@ export interface Offer extends Offered {
   /** Undefined for this node. */
   readonly node: ValidatorId | undefined;
   readonly atMs: number;
-  /** A call of this node has claimed it, and has its result. */
-  isGone?: true;
+  /** From this time on, it has nothing for a call of this node. Infinity until one has claimed it, and has its result. */
+  goneMs: number;
   /** The large bodies of unproven callers that were read for it, by whether they came from its address. */
   readonly reads: { neighbour: number; stranger: number };
   /** Its node is asked only once. */
@@ -32,11 +32,14 @@ export class Offers {
   readonly #all = new Set<Offer>();
   readonly #byKey = new Map<string | number, Set<Offer>>();
   readonly #waiting = new Map<string | number, Set<() => void>>();
+  /** When the newest one came. */
+  lastMs = -Infinity;
 
   add(offered: Offered, node: ValidatorId | undefined): Offer {
-    const offer = { ...offered, node, atMs: performance.now(), reads: { neighbour: 0, stranger: 0 } };
+    const offer = { ...offered, node, atMs: performance.now(), goneMs: Infinity, reads: { neighbour: 0, stranger: 0 } };
     this.#forgetOld();
     this.#all.add(offer);
+    this.lastMs = offer.atMs;
     for (const key of [offer.hash, offer.bytes]) {
       addTo(this.#byKey, key, offer);
       for (const wake of this.#waiting.get(key) ?? []) wake();
@@ -57,7 +60,7 @@ export class Offers {
     givenUp: Promise<void>,
   ): Promise<Offer | undefined> {
     for (;;) {
-      const offer = this.of(key).findLast((one) => one.isGone === undefined && fits(one));
+      const offer = this.of(key).findLast((one) => performance.now() < one.goneMs && fits(one));
       if (offer !== undefined) return offer;
       const added = Promise.withResolvers<void>();
       addTo(this.#waiting, key, added.resolve);

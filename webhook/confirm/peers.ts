@@ -39,6 +39,10 @@ export class Peers {
     return this.#deps.nodes().includes(node);
   }
 
+  get count(): number {
+    return this.#deps.nodes().length;
+  }
+
   get areAllConnected(): boolean {
     const { nodes, network } = this.#deps;
     return nodes().every((node) => network.connected().includes(node));

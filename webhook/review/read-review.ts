@@ -53,6 +53,8 @@ export interface ReadReview {
   readonly setsGracePeriod?: true;
   /** A CREATE of an object, whose uid the API server has drawn. It removes any uid that the user sends. */
   readonly hasNewUid?: true;
+  /** An UPDATE or a DELETE of one version of a stored object. The API server reads that version itself, and writes only if it is still the current one. */
+  readonly isOfOneVersion?: true;
   /** Paths of fields that this version does not know, if there are any. */
   readonly unknown?: readonly string[];
 }
@@ -115,6 +117,8 @@ export function readReview(bytes: Uint8Array, context: ReadContext): ReadOutcome
     const bootstrap = classOf(review, BOOTSTRAP_WRITES) === 'record' ? { isBootstrap: true as const } : {};
     const setsGracePeriod = (at(review.object ?? undefined, 'deleteOptions', 'gracePeriodSeconds') ?? null) !== null;
     const hasNewUid = operation === 'CREATE' && subresource === '' && textAt(review.object, 'metadata', 'uid') !== '';
+    const isOfOneVersion =
+      ['UPDATE', 'DELETE'].includes(operation) && textAt(review.oldObject, 'metadata', 'resourceVersion') !== '';
     return {
       ok: true,
       review: {
@@ -129,6 +133,7 @@ export function readReview(bytes: Uint8Array, context: ReadContext): ReadOutcome
         ...unknown,
         ...(setsGracePeriod && { setsGracePeriod }),
         ...(hasNewUid && { hasNewUid }),
+        ...(isOfOneVersion && { isOfOneVersion }),
       },
     };
   } catch (error) {

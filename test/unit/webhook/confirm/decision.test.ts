@@ -3,6 +3,7 @@ import { Decision, DECISION_LIFE_MS, type Decided } from '../../../../webhook/co
 import { unconfirmedAnswer } from '../../../../webhook/messages.ts';
 
 const ALLOWED: Decided = { answer: { outcome: 'admitted' }, isUnguessable: false, isDeferred: false };
+const SHARED: Decided = { ...ALLOWED, isShared: true };
 const REFUSED: Decided = { answer: unconfirmedAnswer(), isUnguessable: false, isDeferred: false };
 
 test('P2: a decision is handed out once, whether the other claims come before or after it', async () => {
@@ -42,4 +43,24 @@ test.each([
   vi.advanceTimersByTime(laterMs);
   const expected = winner === 'the earlier caller' ? [ALLOWED, undefined] : [undefined, ALLOWED];
   expect(await Promise.all([first, decision.claim(later)])).toEqual(expected);
+});
+
+test.each([
+  ['proven', 24, [undefined, SHARED]],
+  ['neighbour', 24, [undefined, SHARED]],
+  ['stranger', 24, [SHARED, SHARED]],
+  ['proven', 499, [SHARED, SHARED]],
+  ['stranger', 499, [SHARED, SHARED]],
+  ['stranger', 500, [SHARED, undefined]],
+] as const)('a stranger gets only a copy of a shared decision: a %s caller comes %i ms later', async (...row) => {
+  const [later, laterMs, expected] = row;
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const decision = new Decision();
+  const first = decision.claim('stranger');
+  decision.decide(SHARED);
+  vi.advanceTimersByTime(laterMs);
+  const second = decision.claim(later);
+  vi.advanceTimersByTime(1);
+  expect(await Promise.all([first, second])).toEqual(expected);
 });

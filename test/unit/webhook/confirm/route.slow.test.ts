@@ -1,5 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { Agent } from 'node:https';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ConnectionOptions } from 'node:tls';
 import { afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import type { AdmissionOutcome } from '../../../../src/ports/admission-ledger.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
@@ -9,7 +11,7 @@ import { RequestHash } from '../../../../webhook/confirm/request-hash.ts';
 import type { WebhookOptions } from '../../../../webhook/index.ts';
 import { configMapUpdate, deploymentCreate, exec, type Loose, type Plain } from '../../change/reviews.ts';
 import { ADMITTED, makeCertificates, send, start, type Certificates, type Running } from '../fixture.ts';
-import { rawHttp1 } from '../raw.ts';
+import { RawClient, rawHttp1 } from '../raw.ts';
 
 const SECRET = 's'.repeat(22);
 const REFUSED: AdmissionOutcome = { kind: 'unavailable', code: 'NO_QUORUM' };
@@ -135,6 +137,28 @@ test.each([
   expect(recorder.refusals).toEqual(['decision-taken']);
 });
 
+const withoutVersion = (review: Plain): Plain =>
+  JSON.parse(JSON.stringify(review, (key, value) => (key === 'resourceVersion' ? undefined : value)));
+
+test.each([
+  ['an allowed update', 2, configMapUpdate({}, { a: 'b' }), ADMITTED],
+  ['a refused update', 0, configMapUpdate({}, { a: 'b' }), REFUSED],
+  ['an update of an object without a version', 1, withoutVersion(configMapUpdate({}, { a: 'b' })), ADMITTED],
+  ['an exec', 1, exec(['ls']), ADMITTED],
+])('P2: %s is confirmed to %i of two strangers, who learn nothing else', async (_, count, review, outcome) => {
+  const { ledger } = await startServer({ limits: { answerTimeoutMs: 2_000 } });
+  ledger.outcome = outcome;
+  const claim = vi.spyOn(Confirmations.prototype, 'claim');
+  onTestFinished(() => claim.mockRestore());
+  const calls = ['127.0.0.2', '127.0.0.3'].map((address) => confirm(review, connection(address)));
+  await vi.waitFor(() => expect(claim).toHaveBeenCalledTimes(2), WAIT);
+  await decide(review);
+  const { true: allowed = [], false: refused = [] } = Object.groupBy(await Promise.all(calls), (one) => String(one.allowed));
+  const confirmed = { uid: expect.any(String), allowed: true, auditAnnotations: { outcome: 'confirmed' } };
+  expect(allowed).toEqual(Array(count).fill(confirmed));
+  expect(refused).toMatchObject(Array(2 - count).fill(UNCONFIRMED));
+});
+
 test('P1: of two identical requests with one approval, exactly one passes, whichever confirming call belongs to which', async () => {
   const { ledger } = await startServer({ limits: { answerTimeoutMs: 8_000 } });
   const outcomes = [Promise.withResolvers<AdmissionOutcome>(), Promise.withResolvers<AdmissionOutcome>()];
@@ -231,4 +255,43 @@ test('a node that was not connected is offered a decision once it is back', asyn
   await decide(exec(['ls']));
   connected.push('beta' as ValidatorId);
   await vi.waitFor(() => expect(network.request).toHaveBeenCalledOnce(), WAIT);
+});
+
+/** A connection on which a deciding call has been answered. It can go on sending after the node has closed its side. */
+async function usedConnection(): Promise<RawClient & { readonly call: () => void }> {
+  const client = new RawClient(running.port, undefined, { allowHalfOpen: true } as ConnectionOptions);
+  const call = (): void => {
+    const body = callOf(exec(['ls']));
+    const headers = `host: node\r\ncontent-type: application/json\r\ncontent-length: ${body.length}`;
+    client.write(`POST /admit/${SECRET}/decide HTTP/1.1\r\n${headers}\r\n\r\n`, body);
+  };
+  call();
+  await vi.waitFor(() => expect(client.received).toContain('"allowed"'), WAIT);
+  return Object.assign(client, { call });
+}
+
+const isDismissed = ({ received }: RawClient): boolean => /HTTP\/1.1 429 .*\r\nretry-after: 0\r\n/.test(received);
+
+test('of the idle connections of an entry, only the one that any node has answered last stays open', async () => {
+  const network = { connected: () => ['beta' as ValidatorId], request: async () => new Uint8Array() };
+  const confirmations = new Confirmations({ nodes: () => ['beta' as ValidatorId], network });
+  const { ledger } = await startServer({ confirmations, limits: { spareIdleMs: 500 } });
+  const [spare, last] = [await usedConnection(), await usedConnection()];
+  await vi.waitFor(() => expect(isDismissed(spare)).toBe(true), WAIT);
+  // This call was already on its way, and a caller without the secret has no say.
+  spare.call();
+  await send(running.port, callOf(exec(['ls'])), { path: '/admit/wrong/decide', agent: connection() });
+  await sleep(1_500);
+  expect([ledger.asked.length, isDismissed(last)]).toEqual([2, false]);
+
+  const offer = { type: 'offer', id: 'a', hash: 'other', bytes: 1, address: '127.0.0.1' } as const;
+  confirmations.serve('beta' as ValidatorId, encodeMessages([offer]));
+  await vi.waitFor(() => expect(isDismissed(last)).toBe(true), WAIT);
+});
+
+test('the only node of a webhook leaves all idle connections open', async () => {
+  await startServer({ limits: { spareIdleMs: 500 } });
+  const clients = [await usedConnection(), await usedConnection()];
+  await sleep(1_500);
+  expect(clients.map(isDismissed)).toEqual([false, false]);
 });
