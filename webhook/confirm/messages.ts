@@ -32,7 +32,9 @@ const message = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('reply'),
     question: short,
-    decided: z.object({ answer, isUnguessable: z.boolean(), isDeferred: z.boolean(), isShared: z.boolean().optional() }).optional(),
+    decided: z
+      .object({ answer, isUnguessable: z.boolean(), isDeferred: z.boolean(), isShared: z.boolean().optional() })
+      .optional(),
     isAllowed: z.boolean().optional(),
   }),
 ]);

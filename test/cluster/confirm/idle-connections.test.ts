@@ -15,7 +15,9 @@ const QUIET_MS = 8_000;
 const UNREADY_MS = 6_000;
 
 // With `failClosed: all`, a write needs no votes to take the two entries.
-const world = withCompany({ replicas: 4, company: { failClosed: 'all' } }, ({ playground }) => untilHealthy(playground));
+const world = withCompany({ replicas: 4, company: { failClosed: 'all' } }, ({ playground }) =>
+  untilHealthy(playground),
+);
 
 /** Returns the reasons of the writes that failed. */
 async function burst(prefix: string): Promise<readonly string[]> {
@@ -44,23 +46,29 @@ async function repeatedCalls(): Promise<number> {
   return counts.reduce((sum, [, count]) => sum + Number(count), 0);
 }
 
-test('P8: a write that meets the closing of its connection is stored, and recorded once', { timeout: 180_000 }, async () => {
-  const { playground } = world;
-  await untilHealthy(playground);
-  const tunnel = await startTunnel(playground);
-  expect(await burst('opening')).toEqual([]);
-  const before = await repeatedCalls();
-  const deliver = tunnel.delayAnswers();
-  await sleep(QUIET_MS);
-  const crossing = burst('crossing');
-  await sleep(1_000);
-  deliver();
-  expect(await crossing).toEqual([]);
-  console.log('repeated', (await repeatedCalls()) - before);
-  expect(await repeatedCalls()).toBeGreaterThan(before);
-  const recorded = async (): Promise<number> => {
-    const names = (await mutationsOn(playground, 0, 'default')).map(({ payload }) => payload.attestation.attributes.name);
-    return names.filter((name) => name.startsWith('crossing')).length;
-  };
-  await expect.poll(recorded, { timeout: 30_000, interval: 1_000 }).toBe(BURST);
-});
+test(
+  'P8: a write that meets the closing of its connection is stored, and recorded once',
+  { timeout: 180_000 },
+  async () => {
+    const { playground } = world;
+    await untilHealthy(playground);
+    const tunnel = await startTunnel(playground);
+    expect(await burst('opening')).toEqual([]);
+    const before = await repeatedCalls();
+    const deliver = tunnel.delayAnswers();
+    await sleep(QUIET_MS);
+    const crossing = burst('crossing');
+    await sleep(1_000);
+    deliver();
+    expect(await crossing).toEqual([]);
+    console.log('repeated', (await repeatedCalls()) - before);
+    expect(await repeatedCalls()).toBeGreaterThan(before);
+    const recorded = async (): Promise<number> => {
+      const names = (await mutationsOn(playground, 0, 'default')).map(
+        ({ payload }) => payload.attestation.attributes.name,
+      );
+      return names.filter((name) => name.startsWith('crossing')).length;
+    };
+    await expect.poll(recorded, { timeout: 30_000, interval: 1_000 }).toBe(BURST);
+  },
+);

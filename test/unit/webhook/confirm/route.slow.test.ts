@@ -153,7 +153,9 @@ test.each([
   const calls = ['127.0.0.2', '127.0.0.3'].map((address) => confirm(review, connection(address)));
   await vi.waitFor(() => expect(claim).toHaveBeenCalledTimes(2), WAIT);
   await decide(review);
-  const { true: allowed = [], false: refused = [] } = Object.groupBy(await Promise.all(calls), (one) => String(one.allowed));
+  const { true: allowed = [], false: refused = [] } = Object.groupBy(await Promise.all(calls), (one) =>
+    String(one.allowed),
+  );
   const confirmed = { uid: expect.any(String), allowed: true, auditAnnotations: { outcome: 'confirmed' } };
   expect(allowed).toEqual(Array(count).fill(confirmed));
   expect(refused).toMatchObject(Array(2 - count).fill(UNCONFIRMED));
