@@ -61,7 +61,6 @@ test(
     await sleep(1_000);
     deliver();
     expect(await crossing).toEqual([]);
-    console.log('repeated', (await repeatedCalls()) - before);
     expect(await repeatedCalls()).toBeGreaterThan(before);
     const recorded = async (): Promise<number> => {
       const names = (await mutationsOn(playground, 0, 'default')).map(

@@ -32,8 +32,7 @@ test('updates and deletions do not wait for a better caller', { timeout: 180_000
     for (let i = 0; i < NAMES.length; i += 3) await Promise.all(NAMES.slice(i, i + 3).map(timed));
     // A busy machine can delay a write as long, but not in every round.
     const waits = timesMs.filter((ms) => ms >= WAIT_MS).length;
-    console.log(`${waits} of ${NAMES.length} ${kind} took ${WAIT_MS} ms or more: ${timesMs.join(' ')}`);
-    expect.soft(waits, kind).toBeLessThan(NAMES.length / 3);
+    expect(waits, `${kind}: ${timesMs.join(' ')}`).toBeLessThan(NAMES.length / 3);
   }
   expect(await allFindings(world.committee.reader)).toEqual([]);
 });
