@@ -137,7 +137,9 @@ async function change(pool: string, ...args: string[]): Promise<string> {
 async function withAutoscaler(cloudProviderTarget: number, maxSize: number): Promise<void> {
   const status = stringify({ nodeGroups: [{ name: 'pool', health: { cloudProviderTarget, minSize: 1, maxSize } }] });
   await kubectl('create configmap cluster-autoscaler-status -n kube-system', `--from-literal=status=${status}`);
-  onTestFinished(async () => void (await kubectl('delete configmap cluster-autoscaler-status -n kube-system')));
+  onTestFinished(async () => {
+    await kubectl('delete configmap cluster-autoscaler-status -n kube-system');
+  });
 }
 
 test('one machine runs four replicas, and check only names the limits', async () => {
