@@ -97,7 +97,10 @@ async function mistypedImage(people: People): Promise<void> {
 async function upgrade(people: People): Promise<void> {
   expect(await people.must('newer', 'kubectl chain node upgrade --yes')).not.toContain('warning');
   expect(await people.must('new', 'kubectl exec acme-0 -n chain -c node -- chain-node --version')).toContain(version);
-  await people.must('newer', 'kubectl chain node set resources.limits.memory=2Gi --yes');
+  await people.must('new', `kubectl patch networkpolicy/acme -n chain --type=merge -p '{"spec": {"ingress": [{}]}}'`);
+  expect(await people.must('newer', 'kubectl chain node set resources.limits.memory=2Gi --yes')).toContain(
+    'warning: networkpolicy/acme: this resets .spec.ingress',
+  );
   const before = await podId(people);
   // Her machine still remembers the old image.
   await people.must('alice', 'kubectl chain join production.invitation.json --yes');

@@ -6,7 +6,7 @@ import { asList } from '../../../../src/review/cluster/objects.ts';
 import { ifPermitted } from '../../../../src/review/cluster/api-status.ts';
 import { CLEAR_UPLOAD, uploadsInClearUnasked } from '../production/clear-upload.ts';
 import { getObjects, installedNodes, NODE_SELECTOR, type InstalledNode } from './installed.ts';
-import { mergePatch, mergeThreeWay, omit } from './merge.ts';
+import { mergePatch, mergeThreeWay, omit, type Fields } from './merge.ts';
 import { nodeObjects } from './objects/all.ts';
 import { priorityClasses } from './objects/disruption.ts';
 import { PROMETHEUS_API } from './objects/monitoring.ts';
@@ -64,7 +64,8 @@ export async function planNode(kube: KubeApi, node: NodeSpec, scale: { readonly 
     (object) =>
       sameIn(wanted, object) === undefined && titleOf(object) !== `persistentvolumeclaim/${values.backup.claim}`,
   );
-  const { live, hidden } = await readLive(kube, await served(kube, obsolete, wanted));
+  const { found, hidden } = await readLive(kube, await served(kube, obsolete, wanted));
+  const live = found.map((one) => ({ ...one, metadata: omit(one.metadata, ['managedFields']) }) as KubeObject);
   const warnings = hidden
     .filter((object) => (sameIn(base, object) === undefined) !== (sameIn(wanted, object) === undefined))
     .map(
@@ -82,7 +83,9 @@ export async function planNode(kube: KubeApi, node: NodeSpec, scale: { readonly 
       const [from, to, before] = [base, wanted, live].map((objects) => sameIn(objects, object));
       if (to === undefined || before === undefined) return { before, after: to };
       const after = mergeThreeWay(from, withLiveClaim(to, before), before, (path) => {
-        if (from !== undefined && !DERIVED.test(path))
+        // An earlier release generated other fields from the same settings, and nobody has edited those.
+        const isEdited = editedFields(sameIn(found, object)).some((field) => path.endsWith(`.${field}`));
+        if (from !== undefined && isEdited && !DERIVED.test(path))
           warnings.push(`${titleOf(object)}: this resets ${path}, which differs from the node's settings`);
       });
       return { before, after: after as KubeObject };
@@ -125,8 +128,15 @@ async function served(
   return found;
 }
 
-async function getAll(kube: KubeApi, items: readonly KubeObject[]): Promise<readonly KubeObject[]> {
-  const found = await getObjects(kube, ['--filename=-'], JSON.stringify(asList(items)));
+/** The names, without their paths, of the fields that anybody but the plugin has written. */
+function editedFields(object: KubeObject | undefined): readonly string[] {
+  const entries = (valueAt(object, ['metadata', 'managedFields']) ?? []) as readonly Fields[];
+  const edits = entries.filter((one) => one['manager'] !== 'kubectl-chain' && one['subresource'] !== 'status');
+  return JSON.stringify(edits).match(/(?<="f:)[^"]+/g) ?? [];
+}
+
+async function getAll(kube: KubeApi, items: readonly KubeObject[], ...flags: string[]): Promise<readonly KubeObject[]> {
+  const found = await getObjects(kube, ['--filename=-', ...flags], JSON.stringify(asList(items)));
   return found.map((object) => omit(object, ['status']) as KubeObject);
 }
 
@@ -134,7 +144,7 @@ async function getAll(kube: KubeApi, items: readonly KubeObject[]): Promise<read
 async function readLive(
   kube: KubeApi,
   objects: readonly KubeObject[],
-): Promise<Record<'live' | 'hidden', readonly KubeObject[]>> {
+): Promise<Record<'found' | 'hidden', readonly KubeObject[]>> {
   const hidden: KubeObject[] = [];
   for (const [suffix, resource] of Object.entries({
     RoleBinding: 'clusterrolebindings',
@@ -143,13 +153,8 @@ async function readLive(
     const found = objects.filter(({ kind }) => kind.endsWith(suffix));
     if (found.length > 0 && !(await mayCreate(kube, resource))) hidden.push(...found);
   }
-  return {
-    live: await getAll(
-      kube,
-      objects.filter((object) => !hidden.includes(object)),
-    ),
-    hidden,
-  };
+  const visible = objects.filter((object) => !hidden.includes(object));
+  return { found: await getAll(kube, visible, '--show-managed-fields'), hidden };
 }
 
 /** The claim template of a StatefulSet is immutable, and the API server has added defaults to it. */
