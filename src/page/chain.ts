@@ -87,10 +87,12 @@ export class PageChain {
     return proposals;
   }
 
-  /** Keeps `known` and `state` up to date. */
-  async watch(): Promise<never> {
+  /** Keeps `known` and `state` up to date. Returns CLIENT_DATA_LOSS once the log proves that a restore has given up blocks that the page has seen. */
+  async watch(): Promise<ChainError> {
     for (;;) {
       await this.#read().catch(() => undefined);
+      const loss = this.#state === 'no-node' && (await this.#recordedLoss());
+      if (loss) return loss;
       await sleep(WATCH_INTERVAL_MS);
     }
   }
@@ -105,6 +107,14 @@ export class PageChain {
     if (result.decision === 'DONE') return result;
     const remedy = (registry[result.code as ErrorCode] as { remedy: string } | undefined)?.remedy ?? '';
     throw new ChainError('PAGE_REFUSED', { why: `the chain refused this (${result.code}). ${remedy}` });
+  }
+
+  /** With a reader of its own, because the other one may know validators that the restore has lost too. */
+  async #recordedLoss(): Promise<ChainError | undefined> {
+    const reader = readerOf(this.connection, this.lastSeen);
+    const outcome = await readDocument(reader, orgKey(this.connection.org)).catch((error: unknown) => error);
+    reader.close();
+    return isChainError(outcome, 'CLIENT_DATA_LOSS') ? outcome : undefined;
   }
 
   async #readFresh(): Promise<Registration> {

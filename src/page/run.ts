@@ -13,7 +13,7 @@ import { createServer } from './server.ts';
 /** Open requests may end in this time. */
 const STOP_TIMEOUT_MS = 5_000;
 
-/** Runs until SIGTERM or SIGINT. It also starts without a node, and before a vote has registered it. Throws a coded error if it cannot start. */
+/** Runs until SIGTERM, SIGINT or a restore of the chain. It also starts without a node, and before a vote has registered it. Throws a coded error if it cannot start. */
 export async function runPage(configFile: string): Promise<void> {
   const config = readPageConfig(configFile);
   const { listen, tls, member, nodes } = config;
@@ -28,11 +28,17 @@ export async function runPage(configFile: string): Promise<void> {
   );
   const server = createServer(chain, log, tls && givenCertificate('page', tls, log));
   await listening('page', listen, server.listen(bindAddress(listen)));
+  const stop = (code: number): void =>
+    void Promise.race([server.close(), sleep(STOP_TIMEOUT_MS)]).finally(() => process.exit(code));
   for (const signal of ['SIGTERM', 'SIGINT'])
     process.on(signal, () => {
       log.info({ signal }, 'stopping');
-      void Promise.race([server.close(), sleep(STOP_TIMEOUT_MS)]).finally(() => process.exit(0));
+      stop(0);
     });
   log.info({ listen, genesis: genesis.hash }, 'the page is listening');
-  void chain.watch();
+  // Its readers and threads would refuse the restored chain for ever. Kubernetes or systemd starts a process that remembers nothing.
+  void chain.watch().then(({ message }) => {
+    log.error({ reason: message }, 'stopping, because the chain was restored; start the page again');
+    stop(1);
+  });
 }
