@@ -90,7 +90,12 @@ async function descriptorOf(kube: KubeApi, node: NodeSpec): Promise<string | und
 }
 
 /** A failure is not rolled back: the node works without the page, and Kubernetes keeps an earlier pod until a new one is ready. */
-async function untilPageReady(terminal: Terminal, kube: KubeApi, node: NodeSpec, timeoutMs: number): Promise<void> {
+export async function untilPageReady(
+  terminal: Terminal,
+  kube: KubeApi,
+  node: NodeSpec,
+  timeoutMs: number,
+): Promise<void> {
   const { namespace } = node;
   const labels = Object.entries(pageSelector(node)).map(([key, value]) => `${key}=${value}`);
   const scope = [`--namespace=${namespace}`, `--selector=${labels.join()}`];

@@ -13,7 +13,7 @@ import { bytesIn, checkSizeFlag } from './claim.ts';
 import { findNode, type InstalledNode, type NodeChoice } from './installed.ts';
 import { isMap } from './merge.ts';
 import { hasPage } from './objects/page.ts';
-import { checkedPageUrl, introducePage, PAGE_REMOVED_NOTE, withNodesCa } from './page.ts';
+import { checkedPageUrl, introducePage, PAGE_REMOVED_NOTE, untilPageReady, withNodesCa } from './page.ts';
 import {
   receiverEdits,
   secretWrite,
@@ -99,7 +99,7 @@ export async function setValues(
 }
 
 export async function upgrade(terminal: Terminal, options: Options & { readonly image?: string }): Promise<void> {
-  await change(terminal, options, 'upgraded', (values) => {
+  const changed = await change(terminal, options, 'upgraded', (values) => {
     if (options.image !== undefined)
       return patched(values, { image: imageValues(options.image, values.engine.cometbft) });
     if (values.image.digest !== '')
@@ -109,6 +109,9 @@ export async function upgrade(terminal: Terminal, options: Options & { readonly 
       );
     return patched(values, { image: { tag: '' } });
   });
+  // The page has the node's image.
+  if (hasPage(changed.node) && options.dryRun !== true && options.wait !== false)
+    await untilPageReady(terminal, changed.kube, changed.node, timeoutOf(options));
 }
 
 async function change(

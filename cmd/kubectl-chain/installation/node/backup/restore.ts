@@ -158,7 +158,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
   if (hasLostPageKey)
     warn(
       terminal,
-      `backups do not hold the key of the voting page, so the members must vote for a new one. Begin with: kubectl chain node set --page ${values.page.url}`,
+      `backups do not hold the key of the voting page, so the members must vote for a new one, which takes effect 24 hours later. Begin with: kubectl chain node set --page ${values.page.url}`,
     );
   for (const note of forHelm) terminal.stderr(`${note}\n`);
   terminal.stderr('Next, run `kubectl chain status` and `kubectl chain check`.\n');
