@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { ROOT } from '../../../tools/playground/paths.ts';
 
 /** The commands of a section of a page, by the names given in their order. A command that is added there fails the test until somebody types it. */
-function commandsOf<Name extends string>(
+export function commandsOf<Name extends string>(
   title: string,
   names: readonly Name[],
   page = 'README.md',
@@ -46,6 +46,7 @@ export const upgrade = {
   ...commandsOf('5. Vote for the new rules', ['proposeRules', 'approveRules'], UPGRADE_PAGE),
   ...commandsOf('6. Run four replicas', ['scale', 'approveScale'], UPGRADE_PAGE),
   ...commandsOf('7. Check the result', ['status', 'check', 'findings', 'backUpAgain'], UPGRADE_PAGE),
+  ...commandsOf('Name a committee', ['committee', 'clusterWide'], UPGRADE_PAGE),
   ...commandsOf('Go back', ['goBack'], UPGRADE_PAGE),
   ...commandsOf(
     'Restore a backup from before the upgrade',

@@ -15,19 +15,24 @@ export interface SeenWrite {
 }
 
 /** Has Alice and Bob approve ConfigMaps, and starts `write-steadily.ts`. The result stops it, and returns what it saw. */
-export async function startWriter({ machine, dir, people }: Site): Promise<() => Promise<readonly SeenWrite[]>> {
+export async function startWriter(
+  { machine, dir, people }: Site,
+  plugin = 'kubectl chain',
+): Promise<() => Promise<readonly SeenWrite[]>> {
+  // An earlier writer has left its objects.
+  const run = Date.now().toString(36);
   const items = Array.from({ length: APPROVED }, (_, n) => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
-    metadata: { name: `approved-${n}`, namespace: 'shop' },
+    metadata: { name: `approved-${run}-${n}`, namespace: 'shop' },
   }));
   const [file, stop] = [join(dir, 'approved.json'), join(dir, 'stop')];
   writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
-  const proposed = await people.must('alice', `kubectl chain propose change -f ${file} --yes`);
+  const proposed = await people.must('alice', `${plugin} propose change -f ${file} --yes`);
   for (const who of ['alice', 'bob'])
-    await people.must(who, `kubectl chain approve ${/proposal\/(\d+)/.exec(proposed)?.[1]} --yes`);
+    await people.must(who, `${plugin} approve ${/proposal\/(\d+)/.exec(proposed)?.[1]} --yes`);
   rmSync(stop, { force: true });
-  const running = machine.run(process.execPath, [join(import.meta.dirname, 'write-steadily.ts'), dir, file]);
+  const running = machine.run(process.execPath, [join(import.meta.dirname, 'write-steadily.ts'), dir, file, run]);
   return async () => {
     writeFileSync(stop, '');
     const { code, out, err } = await running;

@@ -2,20 +2,22 @@
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { expect } from 'vitest';
 import type { JsonObject } from '../../../src/types/json.ts';
+import { startWriter } from '../../install/default/writer.ts';
+import type { Site } from '../../install/outages.ts';
 import type { People } from '../../install/people.ts';
 
 export const MEMBERS = ['alice', 'bob', 'carol'];
 
 type Plugin = 'old-plugin' | 'kubectl chain';
 
-interface Pending {
+export interface Pending {
   /** Has Alice's vote only. */
   readonly open: string;
   /** Approved, but not applied. */
   readonly unused: string;
 }
 
-type LogRecord = JsonObject & { readonly index: number };
+export type LogRecord = JsonObject & { readonly index: number };
 
 export const proposalIn = (screen: string): string => /proposal\/(\d+)/.exec(screen)?.[1] ?? '';
 
@@ -52,8 +54,8 @@ async function propose(
 }
 
 /** Writes the manifest of a ConfigMap, and returns the flag that names it. */
-async function manifest(people: People, who: string, name: string, flags = ''): Promise<string> {
-  await people.must(who, `kubectl create configmap ${name} -n shop ${flags} --dry-run=client -o yaml > ${name}.yaml`);
+export async function manifest(people: People, who: string, name: string, flags = '-n shop'): Promise<string> {
+  await people.must(who, `kubectl create configmap ${name} ${flags} --dry-run=client -o yaml > ${name}.yaml`);
   return `-f ${name}.yaml`;
 }
 
@@ -79,7 +81,7 @@ export async function finishPending(people: People, { open, unused }: Pending): 
 
 /** Bob proposes and applies it, so that Alice can roll it back only because she is a deployer. */
 export async function changePrices(people: People): Promise<void> {
-  const change = await manifest(people, 'bob', 'prices', '--from-literal=tea=4');
+  const change = await manifest(people, 'bob', 'prices', '-n shop --from-literal=tea=4');
   const id = await propose(people, 'old-plugin', change, ['bob', 'carol']);
   await people.must('bob', `old-plugin apply ${id} --yes && old-plugin wait ${id} --for=executed`);
 }
@@ -161,4 +163,17 @@ export async function expectRecords(people: People, before: readonly LogRecord[]
 export async function verifyEvidence(people: People): Promise<{ code: number; out: string }> {
   await people.must('bob', 'rm -rf evidence && kubectl chain export --since 1d --out evidence');
   return people.run('bob', 'kubectl chain verify --bundle evidence --offline');
+}
+
+/** A client writes during these steps. It sees no refusal, and the log has each of its writes. */
+export async function whileWriting(site: Site, plugin: Plugin, steps: () => Promise<void>): Promise<void> {
+  const stop = await startWriter(site, plugin);
+  await steps();
+  const writes = await stop();
+  expect(writes.filter(({ failure }) => failure !== undefined)).toEqual([]);
+  expect(new Set(writes.map(({ namespace }) => namespace))).toEqual(new Set(['shop', 'default']));
+  const audit = 'kubectl chain audit configmaps -A --decision ADMITTED --limit 100000';
+  const { items } = await jsonOf<{ items: { name: string }[] }>(site.people, audit);
+  const recorded = new Set(items.map(({ name }) => name));
+  expect(writes.filter(({ name }) => !recorded.has(name))).toEqual([]);
 }
