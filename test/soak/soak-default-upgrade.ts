@@ -70,7 +70,7 @@ async function useOldRelease(people: People): Promise<Before> {
 
 async function upgradeUnderWrites(site: Site): Promise<void> {
   const { people } = site;
-  await work.whileWriting(site, 'old-plugin', async () => {
+  await work.whileWriting(site, async () => {
     await steps.backUp(people);
     await steps.upgradeNodeAndGate(people);
     await steps.activateRules(people);
@@ -115,14 +115,12 @@ async function restoreOldBackup({ people }: Site, { records }: Before): Promise<
   expect([code, out]).toEqual([2, expect.stringMatching(/INCOMPLETE.*were lost/)]);
 }
 
-async function goBackAndForward(site: Site): Promise<void> {
-  const { people } = site;
+async function goBackAndForward({ people }: Site): Promise<void> {
   const records = await work.recordsIn(people, 'kubectl chain');
-  await work.whileWriting(site, 'kubectl chain', async () => {
-    await steps.goBack(people, RELEASE.version);
-    await work.expectVotesNeeded(people, 'old-plugin', 'on-old-image');
-    await steps.upgradeNodeAndGate(people);
-    await steps.activateRules(people);
-  });
+  await steps.goBack(people, RELEASE.version);
+  await work.expectVotesNeeded(people, 'old-plugin', 'on-old-image');
+  await steps.upgradeNodeAndGate(people);
+  await steps.activateRules(people);
+  await work.expectVotesNeeded(people, 'kubectl chain', 'upgraded-again');
   await work.expectRecords(people, records);
 }

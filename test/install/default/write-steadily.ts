@@ -1,6 +1,6 @@
 /**
  * Runs on the machine: creates four ConfigMaps a second, without a second try, until the file `stop` exists. Every fourth is an approved one of `shop`.
- * Prints a line of JSON for each. Arguments: the folder of the machine, the file with the approved objects, and a word for the other names.
+ * Prints a line of JSON for each. Arguments: the folder of the machine, and the file with the approved objects.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
@@ -12,7 +12,7 @@ import { layoutOf } from '../../../tools/control-plane/layout.ts';
 
 const INTERVAL_MS = 250;
 
-const [dir = '', file = '', run = ''] = process.argv.slice(2);
+const [dir = '', file = ''] = process.argv.slice(2);
 const { kubeconfig, pair } = layoutOf(join(dir, 'cluster'));
 const server = /https:\/\/[\d.:]+/.exec(readFileSync(kubeconfig, 'utf8'))?.[0];
 const [ca, cert, key] = [pair('cluster-ca').certFile, pair('admin').certFile, pair('admin').keyFile].map((one) =>
@@ -35,11 +35,7 @@ function create(object: ConfigMap): void {
 }
 
 for (let n = 0; !existsSync(join(dir, 'stop')); n += 1) {
-  const open = {
-    apiVersion: 'v1',
-    kind: 'ConfigMap',
-    metadata: { name: `open-${run}-${n}`, namespace: 'default' },
-  } as const;
+  const open = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: `open-${n}`, namespace: 'default' } } as const;
   create((n % 4 === 0 ? approved.shift() : undefined) ?? open);
   await sleep(INTERVAL_MS);
 }

@@ -19,12 +19,10 @@ export async function startWriter(
   { machine, dir, people }: Site,
   plugin = 'kubectl chain',
 ): Promise<() => Promise<readonly SeenWrite[]>> {
-  // An earlier writer has left its objects.
-  const run = Date.now().toString(36);
   const items = Array.from({ length: APPROVED }, (_, n) => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
-    metadata: { name: `approved-${run}-${n}`, namespace: 'shop' },
+    metadata: { name: `approved-${n}`, namespace: 'shop' },
   }));
   const [file, stop] = [join(dir, 'approved.json'), join(dir, 'stop')];
   writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
@@ -32,7 +30,7 @@ export async function startWriter(
   for (const who of ['alice', 'bob'])
     await people.must(who, `${plugin} approve ${/proposal\/(\d+)/.exec(proposed)?.[1]} --yes`);
   rmSync(stop, { force: true });
-  const running = machine.run(process.execPath, [join(import.meta.dirname, 'write-steadily.ts'), dir, file, run]);
+  const running = machine.run(process.execPath, [join(import.meta.dirname, 'write-steadily.ts'), dir, file]);
   return async () => {
     writeFileSync(stop, '');
     const { code, out, err } = await running;

@@ -165,9 +165,9 @@ export async function verifyEvidence(people: People): Promise<{ code: number; ou
   return people.run('bob', 'kubectl chain verify --bundle evidence --offline');
 }
 
-/** A client writes during these steps. It sees no refusal, and the log has each of its writes. */
-export async function whileWriting(site: Site, plugin: Plugin, steps: () => Promise<void>): Promise<void> {
-  const stop = await startWriter(site, plugin);
+/** A client writes during these steps, under an approval of the old release. It sees no refusal, and the log has each of its writes. */
+export async function whileWriting(site: Site, steps: () => Promise<void>): Promise<void> {
+  const stop = await startWriter(site, 'old-plugin');
   await steps();
   const writes = await stop();
   expect(writes.filter(({ failure }) => failure !== undefined)).toEqual([]);
