@@ -373,6 +373,26 @@ describe('the end of a passkey, and of the page', () => {
     expect((await bob.get(`/proposals/${open}`)).text).toContain(SECRET);
   });
 
+  test('after a restore has lost blocks that the page has seen, it ends, and works once it is started again', async () => {
+    const node = company.committee.node(org);
+    const archive = `${company.committee.dir}/node.tgz`;
+    const whileStopped = async (command: string, ...flags: string[]): Promise<void> => {
+      await node.stop();
+      expect(await node.command(command, ...flags)).toMatchObject({ code: 0 });
+      await node.start({ needsKeys: true });
+      await node.ready();
+    };
+    await whileStopped('backup', '--archive', archive);
+    await company.committee.change('lost');
+    expect((await bob.get(`/proposals/${open}`)).text).toContain(SECRET);
+    await whileStopped('restore', '--from', archive, '--accept-data-loss=drill');
+    await expect.poll(() => company.isPageRunning, { timeout: 20_000 }).toBe(false);
+    expect(company.pageLog).toContain('drill');
+    await company.startPage();
+    await company.pageIs('ready');
+    expect((await bob.get(`/proposals/${open}`)).text).toContain(SECRET);
+  });
+
   test('a lost telephone can neither read nor log in, and a new one can', async () => {
     await company.act('carol', { kind: 'passkey-remove' });
     expect(await carol.get(`/proposals/${open}`)).toMatchObject(LOCKED);

@@ -124,6 +124,10 @@ export class Company {
     return this.#port;
   }
 
+  get isPageRunning(): boolean {
+    return this.#page?.isRunning === true;
+  }
+
   get pageLog(): string {
     return this.#page?.logText ?? '';
   }

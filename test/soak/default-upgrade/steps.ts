@@ -49,7 +49,10 @@ export async function activateRules(people: People): Promise<void> {
 }
 
 export async function nameCommittee(people: People): Promise<void> {
-  for (const command of [upgrade.committee, upgrade.clusterWide]) await decide(people, command);
+  await decide(people, upgrade.committee);
+  // With --yes it offers no exemption, which would end the approvals in `shop`.
+  const id = proposalIn(await people.must('alice', `${upgrade.clusterWide} --yes -o name 2>/dev/null`));
+  for (const who of ['alice', 'bob']) await people.must(who, `kubectl chain approve ${id} --yes`);
   expect(await people.must('bob', 'kubectl chain policies')).toContain('cluster-wide');
 }
 
