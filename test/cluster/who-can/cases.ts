@@ -183,7 +183,9 @@ export const CASES: Readonly<Record<Exclude<WayName, TestedElsewhere>, Case>> = 
     },
     end: 'the log has a record under an invented name',
     async take(actor, { playground, committee }) {
-      const url = pathOf(singleEntry(entriesOf(await actor.send<JsonObject>('GET', GATE))[0]!));
+      const path = pathOf(singleEntry(entriesOf(await actor.send<JsonObject>('GET', GATE))[0]!));
+      // Only the API server can resolve the Service, which leads to this port.
+      const url = `https://127.0.0.1:${playground.state.hooks[0]!.port}${path}`;
       const client = createHttpsClient(url, playground.layout.webhookCaFile);
       const body = configMapReview('forged', randomUUID(), 'invented');
       await client.request(url + DECIDE_PATH_SUFFIX, { method: 'POST', body }).finally(() => client.close());
